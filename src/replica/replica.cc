@@ -209,7 +209,7 @@ void Replica::finish_turn() {
 }
 
 void Replica::tick() {
-  world_.executor.schedule(options_.consensus.tick, [this, alive = alive_] {
+  world_.executor.schedule_urgent(options_.consensus.tick, [this, alive = alive_] {
     if (*alive) tick();
   });
   if (driver_.failed()) return;
@@ -260,11 +260,13 @@ env::Progress Replica::on_committed(const consensus::Entry& entry, Budget& budge
   const bool holds = mode_.state() == Mode::State::healing && !healing_.is_replacing();
   if (mode_.state() != Mode::State::applying && !holds) return env::Progress::blocked;
   if (keeper_.holds_up_applying()) return turns_.end_soon(), env::Progress::blocked;
-  const auto txn = transaction_of(entry);
+  const int64_t slice = world_.executor.jobs().slice();
+  if (Budget own(slice); !entry_reader_.read(entry, own))
+    return budget.spend(static_cast<size_t>(slice)), env::Progress::more;
+  const state::Transaction* const txn = entry_reader_.transaction();
   if (!txn && !is_readable_without_transaction(entry)) return stop_at_unreadable(entry);
   if (txn && !holds) {
     // Each transaction may take a whole slice, so that only large ones are ever applied in part.
-    const int64_t slice = world_.executor.jobs().slice();
     Budget own(slice);
     const bool is_prepared = service_->prepare(*txn, own);
     budget.spend(static_cast<size_t>(slice - own.left()));
@@ -284,6 +286,7 @@ env::Progress Replica::on_committed(const consensus::Entry& entry, Budget& budge
   } else if (txn) {
     apply(*txn, entry);
   }
+  entry_reader_.clear(*service_);
   if (!holds) digests_.on_applied(entry.index);
   return env::Progress::done;
 }

@@ -17,6 +17,7 @@
 #include "replica/digests/healing.h"
 #include "replica/leases/deadlines.h"
 #include "replica/leases/signs.h"
+#include "replica/log/committed_entry.h"
 #include "replica/log/driver.h"
 #include "replica/log/laggards.h"
 #include "replica/log/recovery.h"
@@ -195,6 +196,7 @@ class Replica final : public ReplicaPort, private DriverHandler, private Healing
   WitnessPeers witness_peers_;
   std::unique_ptr<WitnessLog> witness_log_;  // null: this is a full replica
   LogGap gap_;
+  EntryReader entry_reader_;
   Upkeep upkeep_{world_.executor, *service_, [this] { return healing(); }};
   env::Job lease_timers_{world_.executor, "lease timers",
                          [this](Budget& budget) { return env::done_if(deadlines_.catch_up(budget)); }};

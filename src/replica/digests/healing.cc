@@ -159,9 +159,11 @@ env::Progress Healing::catch_up(Budget& budget) {
   if (kept_ != nullptr && !kept_->log_differences(budget)) return env::Progress::more;
   kept_.reset();
   for (; !held_.empty(); held_.pop_front()) {
-    const auto txn = transaction_of(held_.front());
+    if (!reader_.read(held_.front(), budget)) return env::Progress::more;
+    const state::Transaction* const txn = reader_.transaction();
     if (budget.is_spent() || (txn && !service_.prepare(*txn, budget))) return env::Progress::more;
     if (txn) service_.apply(*txn);
+    reader_.clear(service_);
     budget.spend(cost::kUpdate + held_.front().payload.size() / 2);
     ++replacing_->entries;
     replacing_->payload_bytes += held_.front().payload.size();

@@ -17,6 +17,7 @@
 
 #include "env/world.h"
 #include "replica/digests/kept_state.h"
+#include "replica/log/committed_entry.h"
 #include "replica/log/driver.h"
 #include "replica/log/snapshot_keeper.h"
 #include "replica/log/snapshot_transfer.h"
@@ -107,6 +108,7 @@ class Healing {
   std::unique_ptr<KeptState> kept_;
   Index floor_;
   std::deque<consensus::Entry> held_;
+  EntryReader reader_;
   uint64_t held_bytes_ = 0;
   uint64_t held_bytes_max_ = 0;
   std::optional<storage::SnapshotFile> received_;  // and not loaded yet

@@ -7,6 +7,7 @@
 #include "base/result.h"
 #include "consensus/api/entry.h"
 #include "replica/cell_members.h"
+#include "state/service/service.h"
 #include "state/txn/transaction.h"
 
 namespace conclave::replica {
@@ -19,6 +20,36 @@ inline std::optional<state::Transaction> transaction_of(const consensus::Entry& 
   if (!txn) return std::nullopt;
   return *std::move(txn);
 }
+
+// Decodes the transaction of an entry in slices, and keeps it until it is applied: Service::prepare() needs the same
+// one in each call.
+class EntryReader {
+ public:
+  // Returns false if it must be called again with the same entry.
+  bool read(const consensus::Entry& entry, Budget& budget) {
+    if (entry.kind != consensus::EntryKind::transaction) return reader_.reset(), true;
+    if (!reader_ || index_ != entry.index) {
+      index_ = entry.index;
+      payload_ = entry.payload;
+      reader_.emplace(payload_.view());
+    }
+    return reader_->read(budget);
+  }
+  // Null: there is none, or it cannot be read.
+  const state::Transaction* transaction() { return reader_ && reader_->result() ? &*reader_->result() : nullptr; }
+  void clear(state::Service& service) {
+    constexpr size_t kFreedAtOnce = 1000;
+    if (transaction() != nullptr && transaction()->facts.size() > kFreedAtOnce)
+      service.discarded().take(reader_->result()->facts);
+    reader_.reset();
+    payload_ = Blob();
+  }
+
+ private:
+  Index index_;
+  Blob payload_;
+  std::optional<state::TransactionReader> reader_;
+};
 
 // Whether an entry without a transaction_of() can be applied. If not, the replica must stop.
 inline bool is_readable_without_transaction(const consensus::Entry& entry) {

@@ -143,7 +143,7 @@ void SnapshotKeeper::maintain() {
   give_back();
   if (job_ && job_->pause != 0 && (is_paid() || is_urgent())) step();
   if (!abandoned_) hand_out();
-  if (service_.keyspace().is_applying()) return;
+  if (service_.is_applying()) return;
   if (auto waiting = std::exchange(postponed_, std::nullopt)) {
     begin_now({});
     for (auto& done : *waiting) begin_now(std::move(done));
@@ -174,7 +174,7 @@ void SnapshotKeeper::begin_now(std::move_only_function<void()> done) {
   }
   if (abandoned_)
     return failed({ErrorKind::unavailable, "the state of this replica is being replaced with a snapshot from a peer"});
-  if (service_.keyspace().is_applying()) {
+  if (service_.is_applying()) {
     if (!postponed_) postponed_.emplace();
     if (done) postponed_->push_back(std::move(done));
     return;

@@ -16,6 +16,7 @@ using wire::peer::Answers;
 using wire::peer::ForwardKind;
 
 namespace {
+constexpr size_t kFactsOfferedAtOnce = 20'000;
 constexpr Duration kDecisionPatience = Duration::seconds(60);  // of who waits for one about promised changes
 
 // A keep-alive that has come in time counts, although it has to wait for its answer.
@@ -94,6 +95,9 @@ void Proposer::evaluate(const state::Request& request, const state::RequestTag& 
   if (holds_.keep_behind(request, tag, since)) return;
   const int64_t granted = std::max<int64_t>(ports_.time_left(), 1);
   Budget budget(granted);
+  // A multi that was held has to pass the gate in the step that releases it.
+  const bool is_multi = std::holds_alternative<state::MultiRequest>(request.body);
+  const bool is_in_one_step = is_multi && since != Instant();
   std::optional<state::Request> with_members;  // the transaction points into it
   auto evaluated = std::holds_alternative<state::ReconfigRequest>(request.body)
                        ? evaluate_reconfig(request, tag, &with_members)
@@ -101,13 +105,14 @@ void Proposer::evaluate(const state::Request& request, const state::RequestTag& 
                                                         .origin = tag,
                                                         .admission = this,
                                                         .lease_clock = &deadlines_.key_leases(),
-                                                        .budget = &budget,
+                                                        .budget = is_in_one_step ? nullptr : &budget,
                                                         .continues = continues});
-  ports_.spend(granted - budget.left() + cost_of(service_, request, evaluated));
+  ports_.spend(granted - budget.left() +
+               (is_multi && !is_in_one_step ? int64_t{cost::kStep} : cost_of(service_, request, evaluated)));
   if (const auto* const held = std::get_if<state::NotAdmitted>(&evaluated)) {
     if (held->is_unfinished) {
       CONCLAVE_PROBE("replica.evaluated-in-slices");
-      unfinished_ = TakenRequest{.tag = tag, .request = request};
+      unfinished_ = continues ? TakenRequest() : TakenRequest{.tag = tag, .request = request};  // See drain_backlog().
       return;
     }
     CONCLAVE_PROBE("replica.change-held");
@@ -125,6 +130,9 @@ void Proposer::evaluate(const state::Request& request, const state::RequestTag& 
     holds_.session_ends(request, tag, txn.zxid);
   }
   ports_.spend(static_cast<int64_t>(offers_.add(txn)));  // about a nanosecond for each byte
+  // Encoding it was enough for one turn, and writing and sending it take as long again.
+  if (txn.facts.size() > kFactsOfferedAtOnce) offers_wait_for_tick_ = true;
+  if (continues && !holds_.any_until_gone()) service_.discarded().take(std::get<state::Transaction>(evaluated).facts);
   if (!holds_.any_until_gone()) return;
   // Now, before anybody else can be promised what they wait for.
   for (const TakenRequest& waited : holds_.deleted_by(txn)) evaluate(waited.request, waited.tag, waited.waits_since);
@@ -219,8 +227,13 @@ void Proposer::go_on_ending(Zxid zxid) {
 void Proposer::drain_backlog() {
   if (!active()) return;
   while (unfinished_ && ports_.time_left() > 0) {
-    const TakenRequest taken = *std::exchange(unfinished_, std::nullopt);
+    TakenRequest taken = *std::exchange(unfinished_, std::nullopt);
     evaluate(taken.request, taken.tag, {}, /*continues=*/true);
+    if (unfinished_ && unfinished_->tag == state::RequestTag()) {
+      unfinished_ = std::move(taken);  // The evaluator points into it.
+    } else if (auto* const multi = std::get_if<state::MultiRequest>(&taken.request.body)) {
+      service_.discarded().take(multi->ops);
+    }
   }
   while (!backlog_.empty() && has_capacity()) {
     const TakenRequest first = std::move(backlog_.front());
@@ -238,6 +251,7 @@ bool Proposer::has_room() const {
 void Proposer::flush() {
   if (!active()) return;
   if (const auto token = confirmations_.begin_barrier()) ports_.ask_read_barrier(*token);
+  if (offers_wait_for_tick_) return;
   offers_.gather();
   while (offers_.any_to_offer() && confirmations_.refusals() == 0) {
     // As much as an idle engine takes at once.
@@ -260,6 +274,7 @@ void Proposer::on_read_granted(uint64_t token, Index index) {
 }
 
 void Proposer::on_tick() {
+  offers_wait_for_tick_ = false;
   std::optional<state::KeysRequest> compaction = deadlines_.look_at_history();
   if (!active()) return;
   offers_.try_again();
@@ -288,6 +303,7 @@ void Proposer::on_tick() {
   Budget budget(granted);
   for (std::string& path : deadlines_.nodes_to_reap(budget))
     own_request(state::ReapRequest{std::move(path)}, SessionId());
+  evaluator_->tidy(budget);
   ports_.spend(granted - budget.left());
   drain_backlog();
   flush();
@@ -338,6 +354,11 @@ void Proposer::own_request_first(state::RequestBody body, SessionId session) {
 
 void Proposer::own_request(state::RequestBody body, SessionId session) {
   const state::Request request{.session = session, .identities = state::super_identities(), .body = std::move(body)};
+  // These are frequent, and each would make an unfinished multi start over.
+  if (unfinished_ && (std::holds_alternative<state::ReapRequest>(request.body) ||
+                      std::holds_alternative<state::EndLockDelayRequest>(request.body))) {
+    return backlog_.push_front({.request = request});
+  }
   evaluate(request, {});
 }
 

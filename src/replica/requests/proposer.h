@@ -147,7 +147,8 @@ class Proposer final : private state::Admission {
   std::unique_ptr<state::Evaluator> evaluator_;
   Streams streams_;
   std::deque<TakenRequest> backlog_;        // waiting for room in flight
-  std::optional<TakenRequest> unfinished_;  // its searches in the keyspace continue, and the backlog waits for it
+  std::optional<TakenRequest> unfinished_;  // its evaluation continues, and the backlog waits for it
+  bool offers_wait_for_tick_ = false;
   Holds holds_{clock_};
   Offers offers_;
   Confirmations confirmations_;

@@ -8,6 +8,32 @@
 namespace conclave::replica {
 namespace {
 
+class ProposerInSlices : public ProposerTest {
+ protected:
+  int64_t time_left() override { return left; }
+  void spend(int64_t nanoseconds) override { left -= nanoseconds; }
+
+  int64_t left = 10'000;
+};
+
+TEST_F(ProposerInSlices, ALongMultiTakesSeveralTurnsAndKeepsItsPlace) {
+  begin();
+  settle();
+  state::MultiRequest multi;
+  for (int i = 0; i < 100; ++i)
+    multi.ops.emplace_back(std::get<state::CreateRequest>(create("/" + std::to_string(i), "data").body));
+  proposer.take(kPeer, from_peer(1, {state::Request{.body = multi}, create("/99/child", "")}));
+  int turns = 0;
+  for (; turns < 100 && !service.exists("/99/child"); ++turns) {
+    left = 10'000;
+    proposer.on_tick();
+    settle();
+  }
+  EXPECT_GT(turns, 10);
+  ASSERT_LT(turns, 100);
+  EXPECT_EQ(service.get("/0", {})->data, "data");
+}
+
 TEST_F(ProposerTest, OnlyItsOwnerKeepsASessionAlive) {
   begin();
   proposer.take(kPeer, from_peer(1, {open_session(SessionId(5), 1000), open_session(SessionId(6), 1000)}));
