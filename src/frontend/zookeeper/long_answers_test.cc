@@ -43,6 +43,37 @@ class LongAnswersTest : public FrontEndTest {
   static std::string path_of(int number) { return "/n" + std::to_string(1000 + number); }
 };
 
+TEST_F(LongAnswersTest, ALongMultiIsDecodedAndAnsweredInSlicesAndKeepsItsPlace) {
+  start({.limits = {.unsent_bytes_pause = 10'000}});
+  TestClient client = connected();
+  wire::MultiRequest multi;
+  for (int i = 0; i < 1000; ++i) {
+    multi.ops.push_back(
+        {OpCode::create, wire::CreateRequest{"/a", "", kOpen,
+                                             i % 2 == 0 ? wire::CreateMode::container : wire::CreateMode::persistent}});
+    multi.ops.push_back({OpCode::set_data, wire::SetDataRequest{"/a", "x"}});
+    multi.ops.push_back({OpCode::delete_node, wire::DeleteRequest{"/a"}});
+  }
+  multi.ops.pop_back();
+  for (const OpCode last_result : {OpCode::set_data, OpCode::error}) {
+    client.pipe().stuck = true;
+    client.send_raw(TestClient::multi(1, multi) + TestClient::request(2, OpCode::exists, PathWatchRequest{"/a"}),
+                    false);
+    EXPECT_EQ(server->figures().requests, 0U) << "it is not decoded yet";
+    EXPECT_LT(read_slowly(client), 11'000U);
+    const Frame frame = client.next();
+    wire::Reader in(frame.body);
+    const wire::MultiResponse response = decode_multi_response(&in);
+    EXPECT_TRUE(in.done());
+    ASSERT_EQ(response.results.size(), multi.ops.size());
+    EXPECT_EQ(response.results.back().op, last_result);
+    EXPECT_EQ(body_of<wire::StatResponse>(client.next()).stat.version, 1);
+  }
+  multi.ops.push_back({OpCode::get_data, PathWatchRequest{"/a"}});
+  client.send_raw(TestClient::multi(3, multi));
+  EXPECT_EQ(client.next().header.error, ErrorCode::marshalling_error);
+}
+
 // A client whose own limit is high enough lists, and so cleans up, whatever there is.
 TEST_F(LongAnswersTest, AreSentWholeToWhoReadsThemSlowly) {
   start({.limits = {.unsent_bytes_pause = 10'000, .unsent_bytes_max = 20'000}});

@@ -62,13 +62,20 @@ bool is_read(OpCode op) {
 
 }  // namespace
 
+std::optional<MultiOp> decode_multi_op(Reader* in) {
+  const auto header = in->get<MultiHeader>();
+  if (!in->ok() || header.done) return std::nullopt;
+  MultiOp op{.op = header.op, .body = {}};
+  if (!read_body(header.op, in, &op)) in->fault();
+  if (!in->ok()) return std::nullopt;
+  return op;
+}
+
 MultiRequest decode_multi_request(Reader* in) {
   MultiRequest request;
-  for (auto header = in->get<MultiHeader>(); in->ok() && !header.done; header = in->get<MultiHeader>()) {
-    MultiOp op{.op = header.op, .body = {}};
-    const bool mixed = !request.ops.empty() && is_read(request.ops.front().op) != is_read(header.op);
-    if (mixed || !read_body(header.op, in, &op)) in->fault();
-    if (in->ok()) request.ops.push_back(std::move(op));
+  while (auto op = decode_multi_op(in)) {
+    if (!request.ops.empty() && is_read(request.ops.front().op) != is_read(op->op)) in->fault();
+    request.ops.push_back(*std::move(op));
   }
   if (!in->ok()) request.ops.clear();
   return request;

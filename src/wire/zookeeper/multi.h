@@ -2,6 +2,7 @@
 // header that says `done`. Views: see records.h. Pure.
 #pragma once
 
+#include <optional>
 #include <variant>
 #include <vector>
 
@@ -27,6 +28,8 @@ struct MultiRequest {
 // An opcode that no multi may hold and a mixture of reads and writes are faults of `in` (ZooKeeper answers both with a
 // marshalling error).
 MultiRequest decode_multi_request(Reader* in);
+// The next operation of it. Nothing: the list has ended, or `in` has a fault. Reads and writes may be mixed.
+std::optional<MultiOp> decode_multi_op(Reader* in);
 void encode(const MultiRequest& request, Writer* out);
 
 // Result of one operation: create has PathResponse, create2 (also for createContainer and createTTL) Create2Response,

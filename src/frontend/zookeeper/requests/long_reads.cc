@@ -105,6 +105,7 @@ void Pipeline::start_long_read(const PendingRequest& pending, BytesView body) {
 }
 
 env::Progress Pipeline::continue_read(Budget& budget) {
+  if (reading_ == nullptr) return continue_decoding(budget);
   host_->output();  // P3
   const env::Progress progress = reading_->read->prepare(read_context(), budget, /*may_wait=*/true);
   if (progress != env::Progress::done) return progress;

@@ -73,6 +73,7 @@ Pipeline::~Pipeline() {
   hub_->identity_memory.remove(identity_bytes_);
   count_unanswered();
   take_reading();
+  take_decoding();
   // The replica still holds the writes of a client that did not wait for their replies.
   link_->when_released =
       hub_->alive.guard([hub = hub_, bytes = pending_.memory()] { hub->buffers.remove_in_flight(bytes); });
@@ -83,7 +84,7 @@ Pipeline::~Pipeline() {
 bool Pipeline::full() const {
   const Limits& limits = hub_->settings.limits;
   if (outstanding() == 0) return logging_in_ || is_reading();
-  return logging_in_ || outstanding() >= limits.outstanding_requests_max ||
+  return logging_in_ || decoding_ != nullptr || outstanding() >= limits.outstanding_requests_max ||
          queued_bytes() >= limits.outstanding_bytes_max || pending_.long_reads_weight() >= kLongReadWeightMax ||
          hub_->buffers.in_flight() >= hub_->buffers.request_bytes_max();
 }
@@ -174,8 +175,13 @@ void Pipeline::answer_or_queue(const wire::RequestHeader& header, ErrorCode refu
 }
 
 void Pipeline::start_write(const wire::RequestHeader& header, wire::Reader* in, BytesView body, Instant received) {
+  if (header.op == OpCode::multi && body.size() > kLongMultiBytes) return start_long_multi(header, body, received);
   auto write = read_write(header.op, hub_->settings.release, in);
   if (!write) return answer_or_queue(header, write.error(), {}, received);
+  submit_write(header, &*write, body, received);
+}
+
+void Pipeline::submit_write(const wire::RequestHeader& header, Write* write, BytesView body, Instant received) {
   if (client_->local) {
     if (const ErrorCode code = prepare_local(*write); code != ErrorCode::ok) {
       return answer_or_queue(header, code, {}, received);
@@ -300,12 +306,12 @@ void Pipeline::on_complete(uint64_t number, replica::Reply reply) {
 void Pipeline::drain() {
   bool any = false, synced = false;
   while (!closed_ && pending_.front_is_ready()) {
-    const PendingRequest pending = pending_.take_front();
+    PendingRequest pending = pending_.take_front();
     --hub_->statistics.outstanding;
     hub_->buffers.remove_in_flight(PendingRequests::memory_of(pending));
     if (std::exchange(any, true)) hub_->jobs.charge(cost::kUpdate);
     synced |= pending.barrier;
-    answer(pending);
+    pending.ops.size() > kLongMultiResults ? answer_long_multi(pending) : answer(pending);
   }
   if (closed_ || !any) return;
   if (synced) {

@@ -15,6 +15,7 @@
 //   P4  The zxid of reply headers never goes back.
 //   P5  A long read (long_read.h) is prepared in slices only if no request is queued after it, and none is taken until
 //       it is answered. The pipeline is full while the queued ones weigh more than a turn can do at once.
+//   P6  A long multi is decoded in slices, and no request is taken meanwhile. Its reply is written in slices too.
 #pragma once
 
 #include <cstdint>
@@ -94,10 +95,11 @@ class Pipeline final : private WatchPort {
   // The connection is closed: submits and answers nothing more.
   void abandon() {
     closed_ = true;
-    if (is_reading()) take_reading();
+    take_reading();
+    take_decoding();
   }
-  // A long read is being prepared, and continue_read() must be called until it is answered.
-  bool is_reading() const { return reading_ != nullptr; }
+  // A long read is being prepared or a long multi decoded, and continue_read() must be called until that is done.
+  bool is_reading() const { return reading_ != nullptr || decoding_ != nullptr; }
   env::Progress continue_read(Budget& budget);
   size_t outstanding() const { return pending_.size(); }
   size_t queued_bytes() const { return pending_.bytes(); }
@@ -110,6 +112,18 @@ class Pipeline final : private WatchPort {
     PendingRequest request;
     std::unique_ptr<LongRead> read;
   };
+  struct Decoding {
+    wire::RequestHeader header;
+    Instant received;
+    Bytes body;
+    wire::Reader counting{body};  // A first pass counts the operations, since a large vector takes long to grow.
+    size_t operations = 0;
+    bool is_counted = false;
+    wire::Reader in{body};
+    Write write{.body = state::MultiRequest()};
+  };
+  static constexpr size_t kLongMultiBytes = 64 << 10;
+  static constexpr size_t kLongMultiResults = 1000;
 
   // WatchPort
   bool watch(std::string_view path, WatchTable table) override;
@@ -139,6 +153,12 @@ class Pipeline final : private WatchPort {
   void answer_last(const PendingRequest& pending);
   bool answer_parting(const PendingRequest& pending, BytesView body);
   void start_write(const wire::RequestHeader& header, wire::Reader* in, BytesView body, Instant received);
+  void submit_write(const wire::RequestHeader& header, Write* write, BytesView body, Instant received);
+  // long_multi.cc
+  void start_long_multi(const wire::RequestHeader& header, BytesView body, Instant received);
+  env::Progress continue_decoding(Budget& budget);
+  std::unique_ptr<Decoding> take_decoding();
+  void answer_long_multi(PendingRequest& pending);
   void start_sync(const wire::RequestHeader& header, BytesView body, Instant received);
   void start_backup(const wire::RequestHeader& header, BytesView body, Instant received);
   void start_close(const wire::RequestHeader& header, Instant received);
@@ -203,6 +223,7 @@ class Pipeline final : private WatchPort {
   bool logging_in_ = false;    // by a token that is not answered yet
   size_t identity_bytes_ = 0;  // of those that auth requests have added
   std::unique_ptr<Reading> reading_;
+  std::unique_ptr<Decoding> decoding_;
   struct NewMembers {
     std::string text;
     wire::Stat stat;

@@ -43,12 +43,12 @@ tenants::Demand demand_of(wire::OpCode op, wire::Reader* in, const Client& clien
   if (op != wire::OpCode::multi && op != wire::OpCode::multi_read) {
     return {.tenant = tenant_of(begins_with_path(op) ? in->get<wire::PathRequest>().path : std::nullopt)};
   }
-  const wire::MultiRequest multi = decode_multi_request(in);
-  if (multi.ops.empty()) return {.tenant = tenant_of(std::nullopt)};
-  tenants::Demand demand{.operations = multi.ops.size()};
-  for (auto part = multi.ops.begin(); part != multi.ops.end() && demand.tenant == nullptr; ++part) {
-    demand.tenant = std::visit([&](const auto& body) { return tenant_of(body.path); }, part->body);
+  tenants::Demand demand{.operations = 0};
+  for (; const auto part = decode_multi_op(in); ++demand.operations) {
+    if (demand.tenant == nullptr)
+      demand.tenant = std::visit([&](const auto& body) { return tenant_of(body.path); }, part->body);
   }
+  if (demand.operations == 0 || !in->ok()) return {.tenant = tenant_of(std::nullopt)};
   return demand;
 }
 

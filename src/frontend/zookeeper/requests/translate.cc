@@ -170,25 +170,10 @@ OpCode answered_as(const wire::MultiOp& op, const wire::Release& release) {
 }
 
 std::expected<Write, ErrorCode> multi(const wire::Release& release, wire::Reader* in) {
-  const wire::MultiRequest request = decode_multi_request(in);
+  Write write{.body = state::MultiRequest()};
+  Budget all = Budget::unlimited();
+  read_multi(release, in, all, &write);
   if (!in->ok()) return std::unexpected(ErrorCode::marshalling_error);
-  Write write;
-  state::MultiRequest out;
-  out.ops.reserve(request.ops.size());
-  write.ops.reserve(request.ops.size());
-  for (const wire::MultiOp& op : request.ops) {
-    Part part = std::visit([](const auto& body) { return to_part(body); }, op.body);
-    if (!part) return std::unexpected(part.error());
-    const auto* create = std::get_if<wire::CreateRequest>(&op.body);
-    if (create != nullptr && wire::multi_has_create2(release)) {
-      if (!mode_of(create->mode)) return std::unexpected(ErrorCode::marshalling_error);
-      if (op.op == OpCode::create_container) std::get<state::CreateRequest>(*part).kind = state::NodeKind::container;
-    }
-    write.ops.push_back(answered_as(op, release));
-    write.makes_ephemeral |= is_ephemeral(*part);
-    out.ops.push_back(std::move(*part));
-  }
-  write.body = std::move(out);
   return write;
 }
 
@@ -215,18 +200,51 @@ void write_result(OpCode op, const state::OpOutcome& outcome, wire::Writer* out)
 }
 
 void write_multi(const std::vector<OpCode>& ops, const state::Outcome& outcome, wire::Writer* out) {
-  for (size_t i = 0; i < ops.size(); ++i) {
-    const state::OpOutcome part = i < outcome.ops.size() ? outcome.ops[i] : state::OpOutcome{.code = outcome.code};
-    if (outcome.code == state::Code::ok && part.code == state::Code::ok) {
-      write_result(ops[i], part, out);
-    } else {
-      encode(wire::MultiResult{.op = OpCode::error, .body = wire::ErrorResponse{to_wire(part.code)}}, out);
-    }
-  }
+  for (size_t i = 0; i < ops.size(); ++i) write_multi_result(ops[i], outcome, i, out);
   encode_multi_end(out);
 }
 
+const state::OpOutcome& part_of(const state::Outcome& outcome, size_t position) {
+  static const state::OpOutcome kNothing;
+  return position < outcome.ops.size() ? outcome.ops[position] : kNothing;
+}
+
 }  // namespace
+
+bool read_multi(const wire::Release& release, wire::Reader* in, Budget& budget, Write* write) {
+  while (!budget.is_spent()) {
+    const size_t bytes_before = in->rest().size();
+    const auto op = decode_multi_op(in);
+    if (!op) return true;
+    Part part = std::visit([](const auto& body) { return to_part(body); }, op->body);
+    if (!part) return in->fault(), true;
+    const auto* create = std::get_if<wire::CreateRequest>(&op->body);
+    if (create != nullptr && wire::multi_has_create2(release)) {
+      if (!mode_of(create->mode)) return in->fault(), true;
+      if (op->op == OpCode::create_container) std::get<state::CreateRequest>(*part).kind = state::NodeKind::container;
+    }
+    write->ops.push_back(answered_as(*op, release));
+    write->makes_ephemeral |= is_ephemeral(*part);
+    std::get<state::MultiRequest>(write->body).ops.push_back(std::move(*part));
+    budget.spend(2 * cost::kItem + (bytes_before - in->rest().size()) / 2);
+  }
+  return false;
+}
+
+void write_multi_result(OpCode op, const state::Outcome& outcome, size_t position, wire::Writer* out) {
+  if (outcome.code == state::Code::ok) return write_result(op, part_of(outcome, position), out);
+  const state::Code code = position < outcome.ops.size() ? outcome.ops[position].code : outcome.code;
+  encode(wire::MultiResult{.op = OpCode::error, .body = wire::ErrorResponse{to_wire(code)}}, out);
+}
+
+size_t multi_result_bytes(OpCode op, const state::Outcome& outcome, size_t position) {
+  constexpr size_t kHeaderBytes = 9, kIntBytes = 4, kStatBytes = 68;
+  if (outcome.code != state::Code::ok) return kHeaderBytes + kIntBytes;
+  const bool has_path = op == OpCode::create || op == OpCode::create2;
+  const bool has_stat = op == OpCode::set_data || op == OpCode::create2;
+  return kHeaderBytes + (has_path ? kIntBytes + part_of(outcome, position).path.size() : 0) +
+         (has_stat ? kStatBytes : 0);
+}
 
 std::expected<state::ReconfigRequest, BadReconfig> read_reconfig(wire::Reader* in) {
   const auto asked = in->get<wire::ReconfigRequest>();

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "base/work/budget.h"
 #include "state/txn/outcome.h"
 #include "state/txn/request.h"
 #include "wire/zookeeper/multi.h"
@@ -33,6 +34,14 @@ struct Write {
 // Errors: marshalling_error for a body that cannot be read, bad_arguments for a create mode or TTL that does not exist
 // (inside a multi the part is made such that the evaluator refuses it). REQUIRES: row_of(op) says write.
 std::expected<Write, wire::ErrorCode> read_write(wire::OpCode op, const wire::Release& release, wire::Reader* in);
+
+// read_write() of a multi in slices: appends operations to `*write`, whose body is a MultiRequest. Returns true at the
+// end, or at a fault of `in`.
+bool read_multi(const wire::Release& release, wire::Reader* in, Budget& budget, Write* write);
+// Appends the result of the operation at this position of a multi, which has the opcode `op` in Write::ops.
+void write_multi_result(wire::OpCode op, const state::Outcome& outcome, size_t position, wire::Writer* out);
+// Returns how many bytes that appends.
+size_t multi_result_bytes(wire::OpCode op, const state::Outcome& outcome, size_t position);
 
 struct BadReconfig {
   wire::ErrorCode code;  // marshalling_error or bad_arguments
