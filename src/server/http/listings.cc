@@ -131,8 +131,11 @@ std::optional<std::string> Listings::next_piece(const std::shared_ptr<Listing>& 
     const auto slice = asking_.ask<std::pair<Bytes, bool>>([&loop = loop_, listing](const auto& answer) {
       const env::Activity activity(loop, "building the response to an HTTP admin command");
       Bytes text;
-      Budget budget(env::Jobs::kSlice.us * 1000);
+      // The estimates are for plain text, and JSON takes longer.
+      constexpr int64_t kJsonFactor = 3, kGranted = env::Jobs::kSlice.us * 1000 / kJsonFactor;
+      Budget budget(kGranted);
       const bool is_unfinished = listing->write(kPieceBytes, budget, &text) == Listing::Left::some;
+      loop.jobs().charge(static_cast<size_t>(kJsonFactor * (kGranted - budget.left())));
       answer({std::move(text), is_unfinished});
     });
     if (!slice) return std::nullopt;

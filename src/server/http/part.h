@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "env/jobs.h"
 #include "os/world.h"
 #include "server/clients/part.h"
 #include "server/http/monitoring.h"
@@ -48,7 +49,11 @@ class HttpPart final : public Part {
 
   // REQUIRES: started.
   std::string addresses() const { return monitoring_->addresses(); }
-  const std::string& metrics() { return monitoring_->metrics_on_loop(); }
+  const std::string& metrics() {
+    const std::string& text = monitoring_->metrics_on_loop();
+    world_.loop().jobs().charge(text.size() * cost::kByte);
+    return text;
+  }
 
  private:
   const HttpSettings& settings_;

@@ -32,7 +32,8 @@ class PageClient {
   PageClient(env::Executor& loop, PageSessions& sessions, const replica::ReplicaPort& replica,
              const frontend::zookeeper::Server& clients, bool keys_open,
              std::chrono::milliseconds timeout = Asking::kPatience)
-      : sessions_(sessions),
+      : loop_(loop),
+        sessions_(sessions),
         replica_(replica),
         clients_(clients),
         keys_open_(keys_open),
@@ -69,9 +70,10 @@ class PageClient {
   Outcome<T> ask_in_slices(const Question& question, T initial, Slice slice) {
     const auto result = std::make_shared<T>(std::move(initial));  // the loop may still have it after a timeout
     while (true) {
-      const auto is_done = ask<bool>(question, [result, slice](const auto& asker, const auto& answer) {
+      const auto is_done = ask<bool>(question, [&loop = loop_, result, slice](const auto& asker, const auto& answer) {
         Budget budget(env::Jobs::kSlice.us * 1000);
         answer(slice(asker, *result, budget));
+        loop.jobs().charge(static_cast<size_t>(env::Jobs::kSlice.us * 1000 - budget.left()));
       });
       if (!is_done) return std::unexpected(is_done.error());
       if (*is_done) return std::move(*result);
@@ -100,6 +102,7 @@ class PageClient {
   // Where this replica serves nobody.
   std::optional<HttpAnswer> refuse_idle() const;
 
+  env::Executor& loop_;
   PageSessions& sessions_;
   const replica::ReplicaPort& replica_;
   const frontend::zookeeper::Server& clients_;

@@ -123,6 +123,7 @@ void PromiseCalls::answer_list(const Asked& asked) {
     wire::Promises::Promise& promise = *promises.add_promises();
     promise.set_name(std::string(name));
     promise.set_age_ms(static_cast<uint64_t>(std::max<int64_t>(0, clock_.wall_ms() - since_ms)));
+    executor_.jobs().charge(2 * cost::kItem);
   }
   replies_.answer(asked, std::move(reply));
 }

@@ -24,6 +24,14 @@ std::string account_name(std::string_view user) {
   return fmt::format("u{:016x}", xxh3_64(user));
 }
 
+// Work after a read barrier is done either at once, in the time of the lane, or by a job with a budget. Each of the two
+// is charged half of it.
+void charge_answer(const Cell& cell, size_t nanoseconds) {
+  env::Jobs& jobs = cell.context().executor.jobs();
+  jobs.charge(env::Lane::events, static_cast<int64_t>(nanoseconds / 2));
+  jobs.charge(nanoseconds / 2);
+}
+
 }  // namespace
 
 AuthCalls::AuthCalls(Cell& cell)
@@ -41,6 +49,7 @@ void AuthCalls::authenticate(const CallPtr& call, api::PasswordRequest request) 
 void AuthCalls::check_password(const CallPtr& call, const api::PasswordRequest& request) {
   const keys::Users& users = cell_.keyspace().users();
   if (!users.enabled()) return call->finish(api::Trouble::authentication_off);
+  charge_answer(cell_, 40 * cost::kUpdate);
   // For a user who cannot log in the hash of root is tried under another name, which takes as long and fails.
   const keys::Users::User* const user = users.find(request.name);
   const bool has_password = user != nullptr && !user->password.empty();
@@ -182,6 +191,7 @@ void AuthCalls::send_user(Call& call, const std::string& name) const {
   if (!cell_.admits(call, name != call.caller().user)) return;
   const keys::Users::User* const user = cell_.keyspace().users().find(name);
   if (user == nullptr) return call.finish(keys::Code::user_not_found);
+  charge_answer(cell_, cost::kItem * user->roles.size());
   call.reply(api::RolesResponse{cell_.header(), {user->roles.begin(), user->roles.end()}});
 }
 
@@ -191,12 +201,14 @@ void AuthCalls::send_role(Call& call, const std::string& name) const {
   if (!cell_.admits(call, user == nullptr || !user->roles.contains(name))) return;
   const auto role = users.roles().find(name);
   if (role == users.roles().end()) return call.finish(keys::Code::role_not_found);
+  charge_answer(cell_, cost::kItem * 2 * role->second.size());
   call.reply(api::RoleResponse{cell_.header(), role->second});
 }
 
 void AuthCalls::send_names(Call& call) const {
   if (!cell_.admits(call, true)) return;
-  const auto names_of = [](const auto& named) {
+  const auto names_of = [this](const auto& named) {
+    charge_answer(cell_, cost::kItem * named.size());
     std::vector<std::string> names;
     names.reserve(named.size());
     for (const auto& [name, one] : named) names.push_back(name);
