@@ -1,4 +1,4 @@
-"""Tests the percentile, the table and the exit code of tools/bench/stalls. No server is started."""
+"""Tests the percentile, table, exit code and request samples of tools/bench/stalls. It starts no server."""
 import importlib.util
 import pathlib
 import sys
@@ -10,12 +10,24 @@ if not importlib.util.find_spec("hpack"):
 TOOLS = pathlib.Path(__file__).resolve().parent
 sys.path += [str(TOOLS / "bench" / "stalls"), str(TOOLS / "bench")]
 from harness.cases import Failed
+from request_samples import SAMPLES
+from request_types import TYPES, entries
 from small_writer import p99_ms
 from table import exit_code, table
 from trial import Result
 from turns import Turn
 
 GOOD = Result(seconds=0.5, turn=Turn(9.9, "range"), p99_ms=2.0, elections=0)
+
+
+class RequestSamples(unittest.TestCase):
+    def test_every_request_type_of_the_server_has_one(self) -> None:
+        for protocol, types in TYPES.items():
+            self.assertEqual({sample.request(1)[0] for sample in SAMPLES[protocol]}, types,
+                             "update tools/bench/stalls/request_samples.py")
+
+    def test_a_table_that_has_moved_is_an_error(self) -> None:
+        self.assertRaises(LookupError, entries, "wire/zookeeper/protocol.h", r"(\w+)", "enum class Other")
 
 
 class Percentile(unittest.TestCase):

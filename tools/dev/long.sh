@@ -1,7 +1,7 @@
 # ./dev test --long: the checks that CI has no time for (docs/internals/testing.md). Each part is the function long_PART.
 
 LONG_PARTS=(simulation plants engines latency slow traces fuzz analyzer releases asan tsan threads races packages
-  release image kubernetes applications debian13 arm64 peers consistency memory backups lab)
+  release image kubernetes applications debian13 arm64 peers consistency memory budgets backups lab)
 RACE_TESTS=({threads,tls,secure_clients,lock_tls,peer_tls,sasl,client,clients/clients,words,manners,etcdctl,proxy}_test.py
   failover)
 
@@ -66,6 +66,10 @@ long_peers() {
 long_memory() {
   setup_groups full && build_preset release conclave &&
     as_root "$PYTHON" -B -u "$ROOT/tests/system/memory_limit_test.py"
+}
+
+long_budgets() {
+  setup_groups full && build_preset release conclave && "$PYTHON" -B -u "$ROOT/tools/bench/stalls/budgets.py"
 }
 
 long_backups() {

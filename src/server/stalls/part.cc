@@ -40,6 +40,15 @@ std::vector<PartFigures> StallsPart::figures() const {
   std::vector<PartFigures> all{{.kind = PartFigures::Kind::counter,
                                 .help = "Event loop iterations that took more than 25 ms",
                                 .figures = {{"loop_stalls", totals.stalls}}}};
+  const auto add_time = [&](std::string_view name, Duration time, std::string_view help) {
+    all.push_back(
+        {.kind = PartFigures::Kind::counter, .help = help, .figures = {{name, static_cast<uint64_t>(time.us)}}});
+  };
+  add_time("loop_cpu_us", os::thread_cpu_time(), "CPU time of the event loop, in microseconds");
+  add_time("loop_charged_us", world_.loop().charged(),
+           "Estimated CPU time that the event loop charged to its budgets, in microseconds");
+  add_time("loop_overrun_us", totals.overrun,
+           "CPU time that event loop iterations took beyond 10 ms each, in microseconds");
   const auto add = [&](std::string_view name, uint64_t value, std::string labels) {
     all.push_back({.kind = PartFigures::Kind::histogram,
                    .help = "Duration of event loop iterations, in ms",

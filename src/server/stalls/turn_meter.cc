@@ -36,6 +36,7 @@ void TurnMeter::on_turn_ends() {
   const LongestTurn::Turn turn{.cpu = std::min(cpu_ - cpu_before, time), .job = longest->first};
   of_second_.add(turn);
   of_minute_.add(turn);
+  if (turn.cpu > kCpuMax) totals_.overrun = totals_.overrun + (turn.cpu - kCpuMax);
   if (time <= kStall) return;
   ++totals_.stalls;
   on_stall_({.at_ms = clock_.wall_ms(), .time = time, .cpu = turn.cpu, .job = turn.job});

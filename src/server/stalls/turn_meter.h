@@ -19,6 +19,7 @@ namespace conclave::server {
 class TurnMeter final : public os::TurnObserver {
  public:
   static constexpr Duration kStall = Duration::millis(25);
+  static constexpr Duration kCpuMax = Duration::millis(10);  // what a turn should take at most
   // The upper bounds of the histogram's buckets. One more bucket has the longer turns.
   static constexpr std::array<int64_t, 8> kBoundsMs = {1, 2, 5, 10, 25, 100, 250, 1000};
 
@@ -26,6 +27,7 @@ class TurnMeter final : public os::TurnObserver {
     std::array<uint64_t, kBoundsMs.size() + 1> turns{};
     Duration time{0};
     uint64_t stalls = 0;
+    Duration overrun{0};  // the CPU time that turns took beyond kCpuMax
   };
 
   // `cpu_time` is that of the loop's thread.

@@ -29,6 +29,7 @@ TEST(TurnMeter, AStallNamesTheActivityWithTheMostTimeInThatTurn) {
   EXPECT_EQ(stalls[0].job, "range");
   EXPECT_EQ(stalls[0].time.ms(), 70);
   EXPECT_EQ(stalls[0].cpu.ms(), 35);
+  EXPECT_EQ(meter.totals().overrun.ms(), 2 + 25);
   EXPECT_THAT(meter.totals().turns, ::testing::ElementsAre(1, 0, 0, 0, 1, 1, 0, 0, 0));
 }
 

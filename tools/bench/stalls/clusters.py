@@ -66,9 +66,10 @@ class Cluster:
 
 
 class ObservedCell(RelayedCell):
-    def __init__(self) -> None:
-        self.http_ports = dict(enumerate(free_ports(3), 1))
-        super().__init__(relayed=False, settings=SESSION_TIMEOUT | {
+    def __init__(self, replicas: int = 3, tenants: str = "# no tenants\n",
+                 settings: dict[str, Any] | None = None) -> None:
+        self.http_ports, self.tenants = dict(enumerate(free_ports(replicas), 1)), tenants
+        super().__init__(replicas, relayed=False, settings=SESSION_TIMEOUT | (settings or {}) | {
             "conclave.tree.container_check_interval_ms": REAPER_INTERVAL_MS,
             # Like etcd, the cell keeps the history until a client compacts it.
             "conclave.etcd.history_ms": 0, "conclave.etcd.history_bytes": 8192 * MIB})
@@ -76,7 +77,7 @@ class ObservedCell(RelayedCell):
     def configure(self, replica: Replica) -> None:
         super().configure(replica)
         tenants = self.directory / "tenants.toml"
-        tenants.write_text("# no tenants\n")
+        tenants.write_text(self.tenants)
         with replica.config.open("a") as config:
             config.write(f"admin.serverPort={self.http_ports[replica.number]}\nconclave.tenants.file={tenants}\n")
 
@@ -84,8 +85,8 @@ class ObservedCell(RelayedCell):
 class Conclave(Cluster):
     title = "Conclave"
 
-    def __init__(self) -> None:
-        self.servers = ObservedCell()
+    def __init__(self, servers: ObservedCell | None = None) -> None:
+        self.servers = servers or ObservedCell()
 
     def start(self) -> None:
         self.servers.begin()
