@@ -285,11 +285,8 @@ struct Evaluator::Impl {
     for (; !refusal && facts.size() < multi.ops.size(); budget.spend(kOperationCost)) {
       if (budget.is_spent()) return NotAdmitted{.is_unfinished = true};
       auto fact = std::visit([&](const auto& op) { return long_multi->planner->plan(op); }, multi.ops[facts.size()]);
-      if (fact) {
-        facts.push_back(std::move(*fact));
-      } else {
-        refusal = refuse(failed(multi, facts.size(), fact.error()));
-      }
+      if (!fact) refusal = refuse(failed(multi, facts.size(), fact.error()));
+      if (fact) facts.push_back(std::move(*fact));
     }
     if (!refusal) {
       const Code code = check_limits(long_multi->txn, Code::bad_arguments);
