@@ -67,7 +67,8 @@ class Breaker(Page):
         results = []
         for address in addresses if self.is_long else ["#lab/failover", "#lab/raft", addresses[-1]]:
             self.open(address)
-            expect(self.browser.run(f"return {CLOCK}") == "0", f"{address} does not open at its start")
+            clock = self.browser.run(f"return {CLOCK}")
+            expect(clock == ("Step 0 of 5" if address == addresses[-1] else "0"), f"{address} opens at {clock}")
             self.browser.press("m")
             for _ in range(5 if self.is_long else 1):
                 self.browser.press("Home", *["Right"] * self.draw.randrange(self.draw.choice((30, 400))))
@@ -80,7 +81,7 @@ class Breaker(Page):
 
     def act(self, command):
         """Presses a button whose command begins so, if there is one."""
-        buttons = f"{all_of('.act')}.filter((it) => it.dataset.command.startsWith({command!r}))"
+        buttons = f"{all_of('.act:enabled')}.filter((it) => it.dataset.command.startsWith({command!r}))"
         if count := self.browser.run(f"return {buttons}.length"):
             self.settled(f"{buttons}[{self.draw.randrange(count)}].click()")
         return count > 0
@@ -131,9 +132,73 @@ class Breaker(Page):
         self.step("document.querySelector('[data-command=\"remove 4\"]') && n >= 100")
         expect("partition" not in self.browser.run(f"return {events}"), "the former course goes on")
 
+    def steady(self) -> None:
+        """The sandbox's buttons stay in place, and it shows timers, pre-votes and internal entries."""
+        browser = self.browser
+        text = "document.querySelector('main').textContent"
+        places = f"return {all_of('.members .act')}.map((it) => it.getBoundingClientRect())" \
+                 ".map(({ x, y }) => [x, Math.round(y + scrollY)])"
+        timers = f"{all_of('.timer')}.map((it) => it.textContent).filter(Boolean)"
+        for engine, width in ("raft", 1280), ("paxos", 390), ("zab", 900):
+            pre_vote = "Notification" if engine == "zab" else "PreVote"
+            self.open(f"#lab/sandbox/engine={engine}", width)
+            browser.press("Home")
+            before = browser.run(places)
+            self.step(f"{timers}.includes('timed out')")
+            now, shown = browser.run(f"return [parseFloat({CLOCK}), {timers}]")
+            expect(now >= 1.5 and all(it == "timed out" or abs(float(it[:-2]) - now) < 0.1 for it in shown), str(shown))
+            sent = browser.run(f"return {all_of('.texts .actions b')}.map((it) => it.textContent)")
+            expect(set(sent) == {pre_vote}, f"{engine} begins an election with {sent}")
+            self.step(f"parseFloat({CLOCK}) > {now + 3}")
+            shown = browser.run(f"return {timers}")
+            expect(len(shown) == 2 and all(it.startswith("0.") for it in shown), f"despite heartbeats: {shown}")
+            entries = browser.run(f"return {all_of('.entry[title]')}.map((it) => it.textContent)")
+            expect(set(entries) == ({"no-op", "start"} if engine == "raft" else {"start"}), str(entries))
+            for command in "write 1", "write 2", "isolate 1", "pause 2", "kill 3":
+                expect(self.act(command), f"{command} is not offered")
+                self.step("n >= 8")
+                expect(browser.run(places) == before, f"the buttons have moved after {command} at {width} px")
+            expect("cut off by a partition" in browser.run(f"return {text}"), "the legend lacks the partition")
+
+    def speed(self) -> None:
+        """Each frame advances the clock by 0.1 s times the speed, however long it takes to draw."""
+        self.open("#lab/sandbox")
+        for speed, clock in ("0.1", "0.01 s"), ("4", "0.40 s"):
+            self.browser.press("Home")
+            shown = self.browser.run("""const speed = document.querySelector('.speed');
+                const clock = document.querySelector('.clock');
+                speed.value = arguments[0];
+                speed.dispatchEvent(new Event('change'));
+                document.querySelector('.play').click();
+                return new Promise((done) => new MutationObserver(() => done(clock.textContent))
+                    .observe(clock, { subtree: true, characterData: true }));""", speed)
+            expect(shown == clock, f"at speed {speed}, the first frame shows {shown}")
+
+    def columns(self, selector: str) -> list[list[str]]:
+        return self.browser.run(f"return {all_of('.beside > div')}.map((column) => "
+                                "[...column.querySelectorAll(arguments[0])].map((it) => it.textContent))", selector)
+
+    def same_step(self) -> None:
+        """All columns show the step of the caption, and a fault strikes each at the moment that it shows."""
+        self.open("#lab/cut_off/engine=all")
+        for step, committed in enumerate([{"v1"}, {"v1"}, {"v1"}, {"v1", "v3"}, {"v1", "v2", "v3"}], 1):
+            self.browser.press("Right")
+            shown = self.columns(".dot.is text:not(.title)")
+            expect(shown == [[str(step)]] * 3, f"at step {step}, the columns are at {shown}")
+            for entries in self.columns(".entry[title^=create]:not(.open)"):
+                expect(set(entries) == committed, f"at step {step}, {entries} are committed")
+        expect(all(self.columns(".partition")), "the partition is not drawn")
+        masks = self.browser.run(f"return {all_of('mask')}.map((it) => it.id)")
+        expect(len(set(masks)) == 3, "the columns share the mask that fades the future")
+        self.browser.press("Left", "f")
+        clocks = self.columns("section:first-child header span")
+        self.settled("document.querySelector('[role=dialog] td button').click()")
+        expect(self.columns("section:first-child header span") == clocks, "the fault has changed the past")
+        expect(self.columns(".down-now + span") == [["down"]] * 3, "replica 1 is not down in every column")
+
     def beside(self):
         self.open("#lab/cut_off/engine=all")
-        self.browser.press(*["Right"] * 8)
+        self.browser.press(*["Right"] * 4)
         titles = self.browser.run(f"return {all_of('.beside > div > :first-child h2')}.map((it) => it.textContent)")
         expect(titles == ["Multi-Paxos", "Raft", "Zab"], str(titles))
         self.pictures("beside")
@@ -153,7 +218,7 @@ class Breaker(Page):
 
 
 def main():
-    names = ["runs", "sandbox", "old_leader", "beside"]
+    names = ["runs", "sandbox", "old_leader", "steady", "speed", "same_step", "beside"]
     parser = options(names, __doc__)
     parser.add_argument("--long", action="store_true", help="every fault at five moments of every run")
     arguments = parser.parse_args()

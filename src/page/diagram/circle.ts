@@ -33,7 +33,8 @@ export function circle(run: Run, now: number, size: number): { members: Member[]
   });
   const arrows = burst(run, now).map((it) => {
     const from = members[it.from], to = members[it.to], fate = it.ended <= now ? it.fate : "under way";
-    return arrow(it.refusal ? "no" : `b${colour(run, it.ballot)}`, fate, from.x, from.y, to.x, to.y);
+    return arrow(it.refusal ? "no" : `b${colour(run, it.ballot)}`, fate === "blocked" ? "lost" : fate,
+      from.x, from.y, to.x, to.y);
   });
   return { members, arrows };
 }

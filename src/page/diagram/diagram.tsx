@@ -74,8 +74,11 @@ function StepDot({ dot, look, vertical }: { dot: Dot; look: string; vertical: bo
   </g>;
 }
 
+let diagrams = 0;
+
 export class Diagram extends Component<Props, State> {
   state = { width: 0, type: "" };
+  private readonly mask = `past-${++diagrams}`; // An ID must be unique among the diagrams of a page.
   private measure!: Measure;
   private drawing: Drawing | null = null;
   private made: unknown[] = []; // what the drawing was made of
@@ -145,13 +148,13 @@ export class Diagram extends Component<Props, State> {
       <div class="scroll">
         <svg width={wide} height={high} role="img" aria-label={run.title} onClick={this.click}>
           <Patterns />
-          <mask id="past" maskUnits="userSpaceOnUse" x="0" y="0" width={wide} height={high}>
+          <mask id={this.mask} maskUnits="userSpaceOnUse" x="0" y="0" width={wide} height={high}>
             <rect width={wide} height={high} fill="#fff" fill-opacity=".2" />
             <rect width={vertical ? wide : at} height={vertical ? at : high} fill="#fff" />
           </mask>
           {drawing.ground.map((shape) => drawn(shape))}
           {place !== undefined && band("chosen", lanes[place] - 11, 22, false)}
-          <g mask={now < run.end ? "url(#past)" : undefined}><Lines drawing={drawing} message={message} /></g>
+          <g mask={now < run.end ? `url(#${this.mask})` : undefined}><Lines drawing={drawing} message={message} /></g>
           {now < run.end && band("now", at, 1, true, dots.find((dot) => dot.step === step)?.x)}
           {drawing.marks.map(({ shape, when }) => drawn(shape, later(when)))}
           {drawing.words.map((it) => <text class={`word ${it.look}${later(it.when)}`} x={it.x} y={it.y}>{it.text}</text>)}

@@ -46,12 +46,13 @@ export function mark(kind: string, x: number, y: number): Shape {
   return path(`mark ${kind}`, `M${round(x)} ${round(y)}${MARKS[kind] ?? MARKS.saved}`);
 }
 
-// A message from one point to another. One that does not arrive ends on its way, with a cross if it is lost.
+// A message from one point to another. One that does not arrive ends on its way, with a cross if it is lost. One
+// that is "stopped" has its cross at the second point.
 export function arrow(look: string, fate: string, x0: number, y0: number, x1: number, y1: number): Shape {
   const size = Math.hypot(x1 - x0, y1 - y0) || 1, x = (x1 - x0) / size, y = (y1 - y0) / size;
   const at = (along: number, aside = 0) => `${round(x0 + x * along - y * aside)} ${round(y0 + y * along + x * aside)}`;
-  if (fate === "lost") {
-    const end = size * 0.55;
+  if (fate === "lost" || fate === "stopped") {
+    const end = fate === "lost" ? size * 0.55 : size;
     return path(`arrow lost ${look}`, `M${at(4)}L${at(end)}M${at(end)}m-3.5 -3.5l7 7m0 -7l-7 7`);
   }
   if (fate !== "got") return path(`arrow ${look}`, `M${at(4)}L${at(size - 3)}`);

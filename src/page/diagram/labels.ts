@@ -54,7 +54,7 @@ export function labelMessages(arrows: { message: Message; ends: Box }[], room: R
   const first = arrows.filter(({ message: { type } }) => !named.has(type) && named.set(type, []));
   for (const { message, ends: [x0, y0, x1, y1] } of [...first, ...arrows]) {
     const before = named.get(message.type)!;
-    if (Math.hypot(x1 - x0, y1 - y0) < 24 || before.some((x) => Math.abs(x - x0) < AGAIN)) continue;
+    if (Math.hypot(x1 - x0, y1 - y0) < 22 || before.some((x) => Math.abs(x - x0) < AGAIN)) continue;
     const reach = message.fate === "lost" ? 0.55 : 1;
     const places = PARTS.flatMap((part) => {
       const x = x0 + (x1 - x0) * part * reach, y = y0 + (y1 - y0) * part * reach + 4;

@@ -5,6 +5,7 @@ import { choose, Period } from "./choice";
 import { Dot, dotsAbove, dotsBeside } from "./dots";
 import { arrow, bar, line, mark, Shape } from "./glyphs";
 import { labelMarks, labelMessages, labelSpans, labelWrites, Point } from "./labels";
+import { islands } from "./partitions";
 import { colour, Message, Run, Span, Write } from "./recording";
 import { logarithmic, Scale, trueToScale } from "./time";
 import { Box, Measure, Room, Word } from "./words";
@@ -45,6 +46,7 @@ function momentsOf(run: Run, spans: Span[], messages: Message[], writes: Write[]
   for (const it of spans) times.push(it.from);
   for (const it of messages) times.push(it.sent, it.ended);
   for (const it of run.marks) times.push(it.at);
+  for (const it of run.cuts) times.push(it.since, it.until);
   for (const it of writes) times.push(it.from, it.to);
   return times.filter((t) => t >= run.begin && t <= run.end).sort((a, b) => a - b);
 }
@@ -58,9 +60,9 @@ function scaleOf(times: number[], messages: Message[], from: number, to: number)
 // Lines of another kind stand apart: "Program b", "Replica 1".
 const kindOf = (title: string): string => title.split(" ")[0];
 
-function lanesOf({ places }: Run, first: number, { vertical, linear }: Options): number[] {
-  const [least, most] = vertical ? [28, 48] : linear ? [50, 50] : [48, 92];
-  const gap = Math.min(Math.max((vertical ? 96 : 200) / (places.length - 1), least), most);
+function lanesOf({ places }: Run, first: number, { vertical, linear, width }: Options): number[] {
+  const [least, most] = vertical ? [28, 56] : linear ? [50, 50] : [48, 92];
+  const gap = Math.min(Math.max((vertical ? Math.max(width - 240, 96) : 200) / (places.length - 1), least), most);
   let at = first;
   return places.map(({ title }, n) => {
     if (n > 0) at += gap;
@@ -109,6 +111,20 @@ export function draw(run: Run, options: Options): Drawing {
   if (linear) axis(run, scale, high, ground, room, measure);
 
   const lines: Shape[] = [];
+  const cutOff = islands(run.cuts, run.begin, run.end), margin = Math.min((lanes[1] - lanes[0]) / 2 - 1, 23);
+  for (const it of cutOff) {
+    const begin = scale.place(it.since), long = scale.place(it.until) - begin;
+    const side = lanes[it.first] - margin, thick = lanes[it.last] + margin - side;
+    lines.push(vertical ? bar("partition", side, begin, thick, long) : bar("partition", begin, side, long, thick));
+  }
+  // A blocked message ends where it would leave the island of its sender, or else enter that of its receiver.
+  const border = ({ from, to, ended }: Message): number => {
+    const around = (place: number) =>
+      cutOff.find((it) => it.first <= place && place <= it.last && it.since <= ended && Math.min(ended, run.end) <= it.until);
+    const own = around(from), island = own ?? around(to);
+    if (!island) return (lanes[from] + lanes[to]) / 2;
+    return (own ? from < to : to < from) ? lanes[island.last] + margin : lanes[island.first] - margin;
+  };
   for (const it of spans) {
     const begin = scale.place(it.from), end = scale.place(it.to), lane = lanes[it.place];
     const shape = line(it.look, colour(run, it.ballot), begin, end, lane, vertical);
@@ -130,7 +146,9 @@ export function draw(run: Run, options: Options): Drawing {
   const arrows = messages.map((message) => {
     const ends: Box = [...point(message.sent, message.from), ...point(message.ended, message.to)];
     const look = message.refusal ? "no" : message.background ? "b0 thin" : `b${colour(run, message.ballot)}`;
-    return { shape: arrow(look, message.fate, ...ends), message, ends };
+    const isBlocked = message.fate === "blocked";
+    if (isBlocked) ends[vertical ? 2 : 3] = border(message);
+    return { shape: arrow(look, isBlocked ? "stopped" : message.fate, ...ends), message, ends };
   });
   if (!vertical) {
     labelMarks(seen, point, room);

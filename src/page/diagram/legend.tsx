@@ -45,6 +45,9 @@ function rowsOf(run: Run, every: boolean): [Shape, string][] {
   const seen = run.messages.filter((it) => it.sent >= run.begin && !it.background);
   if (seen.some((it) => it.refusal)) rows.push([arrow("no", "got", 0, 7, 24, 7), "refusal"]);
   if (seen.some((it) => it.fate === "lost")) rows.push([arrow("", "lost", 0, 7, 36, 7), "lost"]);
+  if (run.cuts.some((it) => it.since < run.end && it.until > run.begin)) {
+    rows.push([bar("partition", 1, 1, 22, 12), "cut off by a partition"], [arrow("", "stopped", 0, 7, 20, 7), "blocked"]);
+  }
   rows.push([{ tag: "rect", at: { class: "fold", width: 24, height: 14, rx: 3 } }, "time skipped"]);
   return rows;
 }

@@ -34,7 +34,7 @@ export function NamesAbove({ run: { places }, drawing: { lanes }, width, measure
   const takes = (n: number) => (places[n] ? Math.min(measure(visible(places[n].name), true), gap - 4) : 0);
   const short = (n: number) => {
     const { title, name } = places[n];
-    if (measure(title, true) <= gap - 4) return title;
+    if (measure(title, true) <= Math.min(gap - 4, 2 * lanes[0])) return title;
     return cut(visible(name), 2 * gap - Math.max(takes(n - 1), takes(n + 1)) - 8, measure, true);
   };
   return <svg class="names" width={width} height="26">

@@ -2,6 +2,7 @@
 // ready to be shown, but for names of places and the head.
 
 import { visible } from "../parts/words";
+import { withBlocked } from "./partitions";
 import { untold } from "./untold";
 
 export type Look = "line" | "lead" | "seek" | "join" | "hold" | "wait" | "belief" | "stuck" | "still" | "off" | "done"
@@ -15,12 +16,12 @@ export interface Place {
 }
 
 export interface Message {
-  id: number;
+  id: number; // negative for a retransmission
   from: number; // places, by their order
   to: number;
   sent: number;
   ended: number; // it has arrived, is lost, or the run is over
-  fate: "got" | "lost" | "under way";
+  fate: "got" | "lost" | "blocked" | "under way"; // blocked by a partition
   type: string;
   text: string;
   ballot: string;
@@ -58,6 +59,7 @@ export interface Step {
   title: string;
   text: string;
   wrong: boolean;
+  told?: boolean; // by a `say` in the script
 }
 
 export type LogEvent = { at: number; place: number } &
@@ -147,7 +149,7 @@ export function parse(text: string, untoldMax = UNTOLD_MAX): Run {
       run.cuts.push(cut.get(key)!);
     } else if ("say" in event || "found" in event) {
       const wrong = "found" in event, title = shown(event.say ?? event.found);
-      run.steps.push({ at: Math.max(t, begin), title, text: shown(event.text), wrong });
+      run.steps.push({ at: Math.max(t, begin), title, text: shown(event.text), wrong, told: !wrong });
     } else if ("note_title" in event) {
       notes.push({ at: Math.max(t, begin), title: shown(event.note_title), text: shown(event.text), wrong: false });
     } else if ("story_ends" in event) {
@@ -184,6 +186,7 @@ export function parse(text: string, untoldMax = UNTOLD_MAX): Run {
       run.log.push({ ...event, text: shown(event.text), ballot: ballotOf(event), at: t, place });
     }
   }
+  run.messages = withBlocked(run.messages, run.cuts);
   const lastTold = run.steps.filter((step) => !step.wrong).pop()?.at;
   const after = lastTold === undefined || storyEnds ? untold(run).filter(({ at }) => at >= (lastTold ?? 0)) : [];
   run.steps = [...run.steps, ...after.slice(0, untoldMax), ...notes].sort((a, b) => a.at - b.at);
@@ -203,11 +206,7 @@ export const ballotText = (run: Run, ballot: string): string =>
 // The part of a run between two moments, to be drawn by itself.
 export function partOf(run: Run, begin: number, end: number): Run {
   const within = (at: number) => begin <= at && at < end;
-  // A message that a partition holds back beyond this part is drawn as lost.
-  const isHeld = ({ from, to, sent, ended }: Message) =>
-    ended >= end && run.cuts.some((it) => it.from === from && it.to === to && it.since <= sent && sent < it.until);
-  const shown = (it: Message): Message => (isHeld(it) ? { ...it, fate: "lost", ended: it.sent + (end - begin) / 40 } : it);
-  return { ...run, begin, end, writes: [], messages: run.messages.filter((it) => within(it.sent)).map(shown),
+  return { ...run, begin, end, writes: [], messages: run.messages.filter((it) => within(it.sent)),
     marks: run.marks.filter((it) => within(it.at)) };
 }
 

@@ -9,6 +9,7 @@ interface Props {
   at: number; // since the run began
   clock?: string; // replaces that time
   next?: number | null; // µs until it stops again; null at its end
+  speed?: JSX.Element; // a control for the playback speed
   playing: boolean;
   every: boolean;
   move: (what: Move) => void;
@@ -21,7 +22,7 @@ export const pressed = (act: () => void) => (event: MouseEvent): void => {
   if (event.detail > 0) (event.currentTarget as HTMLElement).blur();
 };
 
-export function Controls({ at, clock, next, playing, every, move, toggle }: Props): JSX.Element {
+export function Controls({ at, clock, next, speed, playing, every, move, toggle }: Props): JSX.Element {
   const button = (what: Move, name: string) => {
     const kind = what === "play" && playing ? "pause" : what;
     return <button class={what} aria-label={name} title={name} onClick={pressed(() => move(what))}><Button kind={kind} /></button>;
@@ -30,6 +31,7 @@ export function Controls({ at, clock, next, playing, every, move, toggle }: Prop
     {button("first", "To the start")}{button("back", "Step back")}
     {button("play", playing ? "Pause" : "Play")}{button("on", "Step forward")}
     <span class="clock">{clock ?? span(at)}</span>
+    {speed}
     {next !== undefined && <span class="small soft">{next === null ? "end of run" : `next step in ${span(next)}`}</span>}
     <span class="hints">
       <span><kbd>←</kbd> <kbd>→</kbd> step</span><span><kbd>Space</kbd> play</span>

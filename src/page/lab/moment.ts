@@ -32,6 +32,13 @@ export function logs(run: Run, now: number): Log[] {
   return [...out.values()].sort((a, b) => a.place - b.place);
 }
 
+// Returns a short name for a log entry, such as "v1", "no-op" or "session".
+export function entryLabel(text: string): string {
+  if (text.length < 7) return text;
+  if (text.startsWith("epoch start")) return "start";
+  return (/^create \/(v\d+) /.exec(text) ?? /^\w+ (session) /.exec(text))?.[1] ?? text.split(" ")[0].slice(0, 7);
+}
+
 // The names of the voters by the last membership that a replica has applied; undefined before the first change.
 export function voters(run: Run, now: number): string[] | undefined {
   const applied = logs(run, now).flatMap((log) => [...log.entries].filter(([index]) => index <= log.applied));

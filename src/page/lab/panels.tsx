@@ -2,8 +2,8 @@
 import { h } from "preact";
 import { PLACES_MAX } from "../diagram/circle";
 import { ballotText, colour, LockEvent, Look, Message, Run, Span } from "../diagram/recording";
-import { span } from "../parts/words";
-import { cutFrom, locks, Log, logs, states } from "./moment";
+import { span, visible } from "../parts/words";
+import { cutFrom, entryLabel, locks, Log, logs, states } from "./moment";
 
 interface Props {
   run: Run;
@@ -36,9 +36,9 @@ function OneMessage({ run, message }: { run: Run; message: Message }): JSX.Eleme
   return <section class="card">
     <header><h2>{type || "A message"}</h2>
       <span class="small faint">from {run.places[from].title} to {run.places[to].title}</span></header>
-    <Facts of={[["Sent", span(sent - run.begin)],
+    <Facts of={[[message.id < 0 ? "Retransmitted" : "Sent", span(sent - run.begin)],
       fate === "got" ? ["Arrives", `${span(ended - run.begin)}, after ${span(ended - sent)}`]
-        : ["Status", fate === "lost" ? "lost" : "in flight"],
+        : ["Status", fate === "lost" ? "lost" : fate === "blocked" ? "blocked by a partition" : "in flight"],
       ["Contents", text]]} />
   </section>;
 }
@@ -80,26 +80,35 @@ function Places({ run, now, place }: Props): JSX.Element | null {
   </section>;
 }
 
-export function Logs({ run, now }: { run: Run; now: number }): JSX.Element | null {
+const OUTLINE_NOTE = "An outlined entry is not known to be committed.";
+export const LOGS_NOTE = `${OUTLINE_NOTE} "start" and "no-op" are internal entries of a new leader.`;
+
+export function Logs({ run, now, compact }: { run: Run; now: number; compact?: boolean }): JSX.Element | null {
   const all = logs(run, now), is = states(run, now);
   if (all.length === 0) return null;
   const last = Math.max(1, ...all.flatMap((log) => [...log.entries.keys()])), first = Math.max(1, last - ENTRIES + 1);
   const shown = Array.from({ length: last - first + 1 }, (_, n) => first + n);
   const seen = all.flatMap((log) => shown.flatMap((index) => log.entries.get(index) ?? []));
   const ballots = [...new Set(seen.map((it) => it.ballot))].filter(Boolean);
-  // Few and short entries are shown as they are.
-  const withText = last < 8 && seen.every(({ text }) => text && text.length < 7), long = withText ? " long" : "";
-  const entry = ({ entries, applied }: Log, index: number) => {
-    const it = entries.get(index), write = it?.text.match(/^create \/(v\d+) /)?.[1];
-    if (!it) return <span class={`entry none${long}`} />;
-    const look = (index <= applied ? "k" : "open b") + colour(run, it.ballot);
-    return <span class={`entry ${look}${long}`} title={it.text}>{withText ? `${index}: ${it.text}` : write ?? index}</span>;
+  // The entries at one index have the same width in all logs.
+  const width = (index: number) => {
+    const letters = Math.max(...all.map(({ entries }) => entryLabel(entries.get(index)?.text ?? "").length));
+    return letters > 5 ? "long" : letters > 3 || index > 999 ? "medium" : "";
   };
+  const entry = ({ entries, applied }: Log, index: number) => {
+    const it = entries.get(index);
+    if (!it) return <span class={`entry none ${width(index)}`} />;
+    const look = (index <= applied ? "k" : "open b") + colour(run, it.ballot);
+    return <span class={`entry ${look} ${width(index)}`} title={it.text}>{entryLabel(it.text)}</span>;
+  };
+  const note = seen.some(({ text }) => entryLabel(text) === "start") ? LOGS_NOTE : OUTLINE_NOTE;
   return <section class="card wider">
-    <header class="wraps"><h2>Logs</h2><span class="small faint">numbered by index; outlined: not known to be committed</span>
+    <header class="wraps"><h2>Logs</h2>{!compact && <span class="small faint">{note}</span>}
       {ballots.map((ballot) => <span class="small soft"><i class={`key k${colour(run, ballot)}`} />{ballotText(run, ballot)}</span>)}</header>
-    <div class="logs">{all.flatMap((log) => [
-      <b>{run.places[log.place].title}</b>,
+    <div class="logs"><span class="small faint">{!compact && "Index"}</span>
+      <div class="log indexes faint">{shown.map((index) => <span class={`entry ${width(index)}`}>{index}</span>)}</div><span />
+      {all.flatMap((log) => [
+      <b>{compact ? visible(run.places[log.place].name) : run.places[log.place].title}</b>,
       <div class={`log${is[log.place]?.look === "off" ? " down-now" : ""}`}>{shown.map((index) => entry(log, index))}</div>,
       <span class="small soft">{is[log.place]?.is}</span>])}</div>
   </section>;

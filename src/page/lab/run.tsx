@@ -9,6 +9,7 @@ import { Run, stepAt } from "../diagram/recording";
 import { Frame } from "../parts/frame";
 import { number, visible } from "../parts/words";
 import { ALL_ENGINES } from "./address";
+import { convert } from "./alignment";
 import { Beside } from "./beside";
 import { Checks } from "./checks";
 import { Controls, Move } from "./controls";
@@ -138,22 +139,25 @@ export class RunView extends Component<Props, State> {
 
   render({ run, engines, bench }: Props, { now, playing, every, open, message, place }: State): JSX.Element {
     const { engine, seed } = run.head, next = stops(run, every).find((t) => t > now), isCrowd = run.places.length > PLACES_MAX;
-    const goSince = (since: number) => this.pick({ at: run.begin + since });
-    const controls = <Controls at={now - run.begin} next={next === undefined ? null : next - now} {...{ playing, every }}
+    const goIn = (at: number, of: Run) => this.pick({ at: engines ? convert(at, of, engines[0]) : at });
+    // Side by side, each column has its own clock.
+    const steps = [...new Set(run.steps.map(({ at }) => at))];
+    const clock = engines && `Step ${steps.filter((at) => at <= now).length} of ${steps.length}`;
+    const wait = next === undefined ? null : engines ? undefined : next - now;
+    const controls = <Controls at={now - run.begin} next={wait} {...{ clock, playing, every }}
       move={this.move} toggle={this.toggleEvery} />;
     const about = [!engines && engine, seed && `seed ${seed}`].filter(Boolean).join(" · ");
     return <Frame use="lab" alone={!bench} end={visible(about)}>
       <div class="headline">
         <div><h1>{run.title || "A run"}</h1><p>{run.question}</p></div>
         {bench && this.tools()}
-        {bench && open === "faults" && <Faults {...{ run, now, place, bench }} close={() => this.setState({ open: "" })} />}
+        {bench && open === "faults" && <Faults {...{ run, engines, now, place, bench }} close={() => this.setState({ open: "" })} />}
         {open === "share" && <Share />}
       </div>
       {bench?.error && open !== "script" && <p class="notice bad" role="alert">{visible(bench.error)}</p>}
-      <Checks runs={engines ?? [run]} go={goSince} />
+      <Checks runs={engines ?? [run]} go={goIn} />
       {engines ? <div class={bench?.busy ? "busy" : ""}>
-        <section class="card shared">{controls}<p aria-live="polite">{run.steps[stepAt(run, now)]?.text}</p></section>
-        <Beside runs={engines} since={now - run.begin} every={every} go={goSince} />
+        <Beside runs={engines} {...{ now, every, controls }} go={goIn} />
       </div> : <div class={`run${bench?.busy ? " busy" : ""}${run.steps.length > 0 ? "" : " untold"}`}>
         <section class="card" aria-label="Diagram">
           {isCrowd ? <Crowd {...{ run, now, place }} onPick={this.pick} />

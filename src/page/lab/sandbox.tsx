@@ -20,7 +20,7 @@ export const SANDBOX = "sandbox";
 
 const ENGINES: Record<string, string> = { raft: "Raft", paxos: "Multi-Paxos", zab: "Zab" };
 const SECOND = 1e6, AHEAD = 60 * SECOND, TIME_MAX = 30 * 60 * SECOND;
-const FRAME_MS = 100, EVENTS_SHOWN = 8;
+const FRAME_MS = 100, EVENTS_SHOWN = 50, SPEEDS = [0.1, 0.25, 0.5, 1, 2, 4];
 
 // Much slower than a real network, so that the eye can follow.
 const newScript = (replicas: number): string => `cell replicas=${replicas} spares=1 first=none latency-min=60ms ` +
@@ -31,6 +31,7 @@ interface State {
   run: Run | null;
   now: number;
   playing: boolean;
+  speed: number; // simulated seconds per real second
   busy: boolean; // the run is not that of the address yet
   every: boolean;
   message?: number; // chosen
@@ -38,7 +39,7 @@ interface State {
 }
 
 export class Sandbox extends Component<{ rest: string }, State> {
-  state: State = { wish: null, run: null, now: 0, playing: true, busy: true, every: true, error: "" };
+  state: State = { wish: null, run: null, now: 0, playing: true, speed: 1, busy: true, every: true, error: "" };
   private timer = 0;
   private loads = 0;
   private horizon = 0; // of the last load
@@ -76,9 +77,9 @@ export class Sandbox extends Component<{ rest: string }, State> {
   }
 
   private tick = (): void => {
-    const { run, now, playing, busy } = this.state;
+    const { run, now, playing, speed, busy } = this.state;
     if (!run || !playing || busy || document.hidden) return;
-    this.setState({ now: Math.min(now + FRAME_MS * 1000, run.end, TIME_MAX), playing: now < TIME_MAX });
+    this.setState({ now: Math.min(now + FRAME_MS * 1000 * speed, run.end, TIME_MAX), playing: now < TIME_MAX });
     if (now + AHEAD / 3 > this.horizon && this.horizon < TIME_MAX) this.load(this.props.rest);
   };
 
@@ -134,6 +135,12 @@ export class Sandbox extends Component<{ rest: string }, State> {
     </div>;
   }
 
+  private speedControl(): JSX.Element {
+    const choose = (event: Event) => this.setState({ speed: Number((event.target as HTMLSelectElement).value) });
+    return <select class="field speed" aria-label="Speed" value={String(this.state.speed)} onChange={choose}>
+      {SPEEDS.map((speed) => <option value={String(speed)}>{speed}× speed</option>)}</select>;
+  }
+
   private events(run: Run, now: number): JSX.Element {
     const past = run.steps.filter(({ at }) => at <= now).slice(-EVENTS_SHOWN).reverse();
     return <section class="card tale events" aria-label="Events"><ol class="story">
@@ -147,6 +154,7 @@ export class Sandbox extends Component<{ rest: string }, State> {
   render(_: unknown, { wish, run, now, playing, busy, every, message, error }: State): JSX.Element {
     const part = run && this.window(run, now);
     const inFlight = playing || !part ? [] : part.messages.filter((it) => it.sent <= now && now < it.ended && (every || !it.background))
+      .filter((it) => it.fate !== "blocked" && it.id > 0) // A retransmission cannot be dropped.
       .sort((a, b) => Number(b.id === message) - Number(a.id === message) || b.sent - a.sent);
     return <Frame use="lab" end="conclave lab">
       <div class="headline"><div><h1>Sandbox</h1>
@@ -159,7 +167,8 @@ export class Sandbox extends Component<{ rest: string }, State> {
         <div class="run">
           <section class="card" aria-label="Diagram">
             <Diagram run={part} linear {...{ now, every, message }} onPick={this.pick} />
-            <Controls at={now} clock={clockText(now)} {...{ playing, every }} move={this.move} toggle={this.toggleEvery} />
+            <Controls at={now} clock={clockText(now)} speed={this.speedControl()} {...{ playing, every }}
+              move={this.move} toggle={this.toggleEvery} />
             <Legend run={part} every={false} linear />
           </section>
           {this.events(run, now)}

@@ -14,7 +14,7 @@ export function withFault(script: string, line: string): string {
   const lines = script.split("\n");
   let stage = lines.findIndex((each) => !BEFORE_THE_STAGE.test(each));
   if (stage < 0) stage = lines.length - 1;
-  while (/^\s*at\s/.test(lines[stage + 1] ?? "")) ++stage;
+  while (/^\s*(at|with-engine)\s/.test(lines[stage + 1] ?? "")) ++stage;
   lines.splice(stage + 1, 0, line);
   return lines.join("\n");
 }

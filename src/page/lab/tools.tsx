@@ -3,6 +3,7 @@ import { Component, h } from "preact";
 import { Run } from "../diagram/recording";
 import { span, visible } from "../parts/words";
 import { ALL_ENGINES, Wish } from "./address";
+import { moments } from "./alignment";
 import { faults, timeInScript, withFault } from "./script";
 
 // Where a run comes from, and the way to another one.
@@ -18,6 +19,7 @@ export interface Bench {
 
 interface FaultsProps {
   run: Run;
+  engines?: Run[]; // shown side by side; each gets the fault at the moment that its column shows
   now: number;
   place?: number; // chosen: the first one
   bench: Bench;
@@ -44,10 +46,12 @@ export class Faults extends Component<FaultsProps, { line: string }> {
     next?.focus();
   };
 
-  render({ run, now, place: chosen, bench, close }: FaultsProps, { line }: { line: string }): JSX.Element {
-    const time = timeInScript(Math.round(now - run.begin));
+  render({ run, engines, now, place: chosen, bench, close }: FaultsProps, { line }: { line: string }): JSX.Element {
+    const at = (time: number, { begin }: Run) => `at ${timeInScript(Math.round(time - begin))}`;
+    const times = engines ? moments(engines, now).map((time, n) => `with-engine ${bench.engines[n]} ${at(time, engines[n])}`)
+      : [at(now, run)];
     const button = (command: string) => {
-      const text = `at ${time} ${command}`, show = () => this.setState({ line: text });
+      const text = times.map((time) => `${time} ${command}`).join("\n"), show = () => this.setState({ line: text });
       const strike = () => {
         bench.go({ script: withFault(bench.script, text) });
         close();
@@ -57,10 +61,10 @@ export class Faults extends Component<FaultsProps, { line: string }> {
     const rows = run.places.map((place, index) => ({ place, is: index === chosen, commands: faults(run, index, now) }))
       .filter((row) => row.commands.length > 0).sort((a, b) => Number(b.is) - Number(a.is));
     return <div class="menu" role="dialog" aria-label="Inject a fault" onKeyDown={this.keys}>
-      <h2>Inject a fault at {span(now - run.begin)}</h2>
+      <h2>Inject a fault at {engines ? "this step" : span(now - run.begin)}</h2>
       <table>{rows.map(({ place, commands }) => <tr><td>{place.title}</td><td>{commands.map(button)}</td></tr>)}</table>
       <code>{line || "\u00a0"}</code>
-      <p class="small soft">This adds a line to the script and runs it again. The run stays the same up to this
+      <p class="small soft">This adds the fault to the script and runs it again. The run stays the same up to this
         point. To undo the change, use your browser's Back button.</p>
     </div>;
   }
