@@ -16,7 +16,7 @@ class Target:
 
 
 TARGETS = (
-    Target("write", at_least=5, versus="zookeeper"),
+    Target("write", at_least=7, versus="zookeeper"),
     Target("write", at_least=0.4, versus="roofline"),
     Target("write", at_most=1.25, versus="raft"),
     Target("write", at_most=1.25, versus="zab"),

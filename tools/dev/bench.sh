@@ -42,8 +42,13 @@ cmd_bench() {
     exec "$PYTHON" "$ROOT/tools/bench/stalls/main.py" "${@:2}"
   fi
   if [[ ${1:-} == builds ]]; then
-    setup_groups build && build_preset release conclave && build_optimized || return 1
-    exec "$PYTHON" "$ROOT/tools/bench/builds.py" "$ROOT"/build/{archive,release}/conclave "${@:2}"
+    local -a builds=("$ROOT/build/release/conclave")
+    setup_groups build && build_preset release conclave conclave_keys_load || return 1
+    if [[ " $* " != *" --baseline"[=\ ]* && " $* " != *" --help "* ]]; then
+      build_optimized || return 1
+      builds=("$ROOT/build/archive/conclave" --baseline "${builds[0]}")
+    fi
+    exec "$PYTHON" -B "$ROOT/tools/bench/builds/main.py" "${builds[@]}" "${@:2}"
   fi
   if [[ ${1:-} == failures ]]; then
     setup_groups applications && build_preset release conclave &&
