@@ -24,8 +24,11 @@ inline char* put_varint(char* at, uint64_t value) {
   return at;
 }
 // Signed numbers, small magnitudes short.
+inline uint64_t zigzag_of(int64_t value) {
+  return (static_cast<uint64_t>(value) << 1) ^ static_cast<uint64_t>(value >> 63);
+}
 inline char* put_zigzag(char* at, int64_t value) {
-  return put_varint(at, (static_cast<uint64_t>(value) << 1) ^ static_cast<uint64_t>(value >> 63));
+  return put_varint(at, zigzag_of(value));
 }
 template <std::integral T>
 char* put_fixed(char* at, T value) {
@@ -47,13 +50,10 @@ class Encoder {
   void u8(uint8_t value) { out_->push_back(static_cast<char>(value)); }
   void boolean(bool value) { u8(value ? 1 : 0); }
   void varint(uint64_t value) {
-    char raw[kVarintBytesMax];
-    out_->append(raw, static_cast<size_t>(put_varint(raw, value) - raw));
+    for (; value >= 0x80; value >>= 7) u8(static_cast<uint8_t>(value | 0x80));
+    u8(static_cast<uint8_t>(value));
   }
-  void zigzag(int64_t value) {
-    char raw[kVarintBytesMax];
-    out_->append(raw, static_cast<size_t>(put_zigzag(raw, value) - raw));
-  }
+  void zigzag(int64_t value) { varint(zigzag_of(value)); }
   void bytes(BytesView value) {
     varint(value.size());
     out_->append(value);
@@ -80,6 +80,7 @@ class Decoder {
   uint8_t u8() { return fixed<uint8_t>(); }
   bool boolean() { return u8() != 0; }
   uint64_t varint() {
+    if (!in_.empty() && static_cast<uint8_t>(in_.front()) < 0x80) return u8();
     uint64_t value = 0;
     for (int shift = 0; shift < 64; shift += 7) {
       if (in_.empty()) break;

@@ -135,6 +135,7 @@ class Connection final : public env::StreamHandler, private PipelineHost, privat
   // PipelineHost
   Bytes* output() override {
     hub_->delivery.catch_up(client_.number);
+    if (output_.empty()) output_.reserve(usual_output_);
     return &output_;
   }
   size_t room(bool recheck) override;
@@ -205,6 +206,7 @@ class Connection final : public env::StreamHandler, private PipelineHost, privat
   std::unique_ptr<Pipeline> pipeline_;
   std::unique_ptr<Throttle> throttle_;  // before the pipeline; null: the server has no tenants
   Bytes output_;
+  size_t usual_output_ = 0;          // The responses of one turn tend to be as long as those of the last.
   std::unique_ptr<SendQueue> long_;  // what goes before the output; null: no long answer is on its way
   std::optional<env::Job> job_;
   size_t unsent_max_ = 0;     // how much may wait for the client; little while memory is short

@@ -95,6 +95,8 @@ void Connection::flush(bool is_last) {
     return close_now("the client is not reading: its pending events exceed clients.unsent_bytes_max", log::Level::info);
   }
   const bool sends = long_ == nullptr && (is_last || !withholds_output(hub_->clock.now()));
+  constexpr size_t kReservedBytesMax = 32 << 10;
+  usual_output_ = std::min(output_.size(), kReservedBytesMax);
   sends ? give(std::exchange(output_, {})) : stream_->recount();
   if (state_ == State::established) settle_reading();
 }

@@ -75,8 +75,8 @@ class RecentNodes {
   static uint64_t hash_of(const Node* parent, std::string_view name) {
     return xxh3_64(name, reinterpret_cast<uintptr_t>(parent));
   }
-  const Row& row_of(uint64_t hash) const { return rows_[hash % rows_.size()]; }
-  Row& row_of(uint64_t hash) { return rows_[hash % rows_.size()]; }
+  const Row& row_of(uint64_t hash) const { return rows_[hash & (rows_.size() - 1)]; }
+  Row& row_of(uint64_t hash) { return rows_[hash & (rows_.size() - 1)]; }
 
   std::vector<Row> rows_ = std::vector<Row>(kRowsMin);  // a power of two
   size_t replaced_ = 0;                                 // places of rows that were full, since there are so many rows

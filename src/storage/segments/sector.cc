@@ -27,6 +27,13 @@ size_t physical_position(uint64_t logical) {
   return static_cast<size_t>(logical / kSectorData * kSectorBytes + logical % kSectorData);
 }
 
+// If g++ knows that a piece is short, it copies it with `rep movsq`, which takes twice as long as memcpy.
+void append_piece(BytesView piece, AlignedBytes<kSectorBytes>* out) {
+  size_t size = piece.size();
+  asm("" : "+r"(size));
+  out->append(piece.data(), size);
+}
+
 }  // namespace
 
 uint64_t sector_stamp(uint64_t segment, uint64_t sequence, uint64_t sector) {
@@ -48,7 +55,7 @@ void SectorWriter::append(BytesView bytes) {
   while (!bytes.empty()) {
     const uint64_t room = kSectorData - logical_size_ % kSectorData;
     const BytesView piece = bytes.substr(0, static_cast<size_t>(room));
-    bytes_.append(piece);
+    append_piece(piece, &bytes_);
     bytes.remove_prefix(piece.size());
     logical_size_ += piece.size();
     if (logical_size_ % kSectorData == 0) bytes_.append(sizeof(uint64_t), '\0');
