@@ -237,7 +237,7 @@ bool ServiceState::defragment(std::string* next, Budget& budget) {
     Node* const node = walk.node();
     if (budget.is_spent()) return *next = Tree::path_of(node), false;
     budget.spend(cost::kUpdate * (1 + std::min(node->child_count(), kChildrenMax) / 4) + node->data_size);
-    Tree::move_data(node);
+    tree.move_data(node);
     if (node->parent != nullptr && node->child_count() <= kChildrenMax && !frozen.has(*node)) {
       Node* const moved = tree.move(node);
       changes.on_moved(node, moved);

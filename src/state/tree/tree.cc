@@ -40,7 +40,10 @@ size_t node_bytes(const Node& node) {
 }
 
 size_t block_bytes(const Node& node) {
-  return node.data_is_in_room() ? 0 : allocated(Node::kHashBytes + node.data_size);
+  return node.data_is_in_room() ? 0 : ValueBlocks::block_bytes(Node::kHashBytes + node.data_size);
+}
+char* allocate_block(ValueBlocks& values, size_t data_size) {
+  return static_cast<char*>(values.allocate(Node::kHashBytes + data_size));
 }
 
 void add(const Totals& more, Totals* totals) {
@@ -84,7 +87,7 @@ void Tree::free(Node* node) {
 }
 
 void Tree::free_block(Node* node) {
-  if (!node->data_is_in_room()) delete[] (node->block() - Node::kHashBytes);
+  if (!node->data_is_in_room()) ValueBlocks::free(node->block() - Node::kHashBytes, Node::kHashBytes + node->data_size);
 }
 
 Tree::Tree() : root_(make("", 0)) {}
@@ -175,7 +178,7 @@ void Tree::set_data(Node* node, BytesView data, bool is_null) {
     memory_bytes_ -= block_bytes(*node);
     node->data_size = static_cast<uint32_t>(data.size());
     memory_bytes_ += block_bytes(*node);
-    if (!node->data_is_in_room()) node->set_block(new char[Node::kHashBytes + data.size()] + Node::kHashBytes);
+    if (!node->data_is_in_room()) node->set_block(allocate_block(values_, data.size()) + Node::kHashBytes);
   }
   if (!node->data_is_in_room()) node->know_hash(0);
   if (!data.empty()) std::memcpy(node->data_is_in_room() ? node->room() : node->block(), data.data(), data.size());
@@ -183,7 +186,7 @@ void Tree::set_data(Node* node, BytesView data, bool is_null) {
 
 void Tree::move_data(Node* node) {
   if (node->data_is_in_room()) return;
-  char* const block = new char[Node::kHashBytes + node->data_size];
+  char* const block = allocate_block(values_, node->data_size);
   std::memcpy(block, node->block() - Node::kHashBytes, Node::kHashBytes + node->data_size);
   free_block(node);
   node->set_block(block + Node::kHashBytes);
@@ -222,6 +225,7 @@ void Tree::clear() {
 
 void Tree::clear(Discarded& discarded) {
   recent_.forget_all();
+  values_.keep_alive_in(discarded);
   discard_children(root_, discarded);
   free(root_);
   root_ = make("", 0);

@@ -12,6 +12,7 @@
 #include <string>
 #include <string_view>
 
+#include "base/memory/value_blocks.h"
 #include "base/work/discarded.h"
 #include "state/tree/node.h"
 #include "state/tree/recent_nodes.h"
@@ -43,7 +44,7 @@ class Tree {
   void clear();
   void clear(Discarded& discarded);
   // Moves the data of a node to a new allocation, so that the allocator can give up pages that are mostly free.
-  static void move_data(Node* node);
+  void move_data(Node* node);
   // Likewise for the node itself, whose new address it returns. REQUIRES: not the root.
   Node* move(Node* node);
 
@@ -67,6 +68,7 @@ class Tree {
   // Adds `change`, which may wrap around, to the totals of the ancestors.
   static void count(const Node* node, Totals change);
 
+  ValueBlocks values_;
   Node* root_;
   mutable RecentNodes recent_;
   uint64_t node_count_ = 1;
