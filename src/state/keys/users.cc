@@ -215,27 +215,26 @@ bool Users::is_root(const Caller& caller) const {
 
 bool Users::permits(const Caller& caller, Access access, Span span) const {
   if (is_root(caller)) return true;
-  // Several roles may each cover a part of the span.
-  BytesView uncovered = span.key;
+  SpanSet parts;  // Several roles may each cover a part of the span.
   Bytes end;
-  for (bool has_advanced = true; std::exchange(has_advanced, false);) {
-    for (const std::string& name : find(caller.user)->roles) {
-      const Role& role = roles_.at(name);
-      const RoleIndex& index = indexes_.at(name);
-      const std::vector<Run>& runs = access == Access::read ? index.read : index.write;
-      const auto next =
-          std::ranges::upper_bound(runs, uncovered, {}, [&](Run run) { return BytesView(role[run.first].key); });
-      if (next == runs.begin()) continue;
-      const Span last = span_of(role[std::prev(next)->last]);
-      if (last.ends_before(uncovered)) continue;
-      if (last.is_open() || span.is_one_key()) return true;
-      end_of(last, &end);
-      if (span.ends_before(end)) return true;
-      uncovered = end;
-      has_advanced = true;
+  for (const std::string& name : find(caller.user)->roles) {
+    const Role& role = roles_.at(name);
+    const RoleIndex& index = indexes_.at(name);
+    const std::vector<Run>& runs = access == Access::read ? index.read : index.write;
+    auto run =
+        std::ranges::partition_point(runs, [&](Run one) { return span_of(role[one.last]).ends_before(span.key); });
+    for (; run != runs.end(); ++run) {
+      const BytesView first = role[run->first].key;
+      const Span last = span_of(role[run->last]);
+      const bool covers_start = first <= span.key;
+      if (covers_start && (last.is_open() || span.is_one_key())) return true;
+      if (!covers_start && span.ends_before(first)) break;
+      last.is_open() ? static_cast<void>(end = last.end) : end_of(last, &end);
+      if (covers_start && span.ends_before(end)) return true;
+      parts.add({first, end});
     }
   }
-  return false;
+  return parts.covers(span);
 }
 
 void Users::index_role(const std::string& name) {
