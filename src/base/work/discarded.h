@@ -38,6 +38,7 @@ class Discarded {
     take(container, [](const auto&, Discarded&) {});
   }
 
+  bool empty() const { return parts_.empty(); }
   // Returns true when everything is freed.
   bool free_some(Budget& budget) {
     for (; !parts_.empty() && !budget.is_spent(); budget.spend(cost::kItem)) {

@@ -71,14 +71,29 @@ inline constexpr bool kIsChoice = false;
 template <class... T>
 inline constexpr bool kIsChoice<std::variant<T...>> = true;
 
-template <class T>
-void put(Encoder& out, const T& value) {
+// These two stand in for an Encoder. The first finds room that is enough, and the second writes without checking it.
+struct RoomCounter {
+  void varint(uint64_t /*value*/) { room += kVarintBytesMax; }
+  void bytes(BytesView value) { room += kVarintBytesMax + value.size(); }
+  size_t room = 0;
+};
+struct RoomWriter {
+  void varint(uint64_t value) { at = put_varint(at, value); }
+  void bytes(BytesView value) {
+    varint(value.size());
+    at += value.copy(at, value.size());
+  }
+  char* at;
+};
+
+template <class Out, class T>
+void put(Out& out, const T& value) {
   if constexpr (std::is_enum_v<T>) {
     put(out, std::to_underlying(value));
   } else if constexpr (std::is_unsigned_v<T>) {
     out.varint(value);
   } else if constexpr (std::is_integral_v<T>) {
-    out.zigzag(value);
+    out.varint(zigzag_of(value));
   } else if constexpr (std::is_convertible_v<T, BytesView>) {
     out.bytes(value);
   } else if constexpr (kIsList<T>) {
@@ -122,7 +137,8 @@ void get(Decoder& in, T* value, int depth) {
     *value = static_cast<T>(number);
     if (*value != number) in.fault();
   } else if constexpr (std::is_convertible_v<T, BytesView>) {
-    *value = in.bytes();
+    const BytesView bytes = in.bytes();
+    if (!bytes.empty() || !value->empty()) *value = T(bytes);
   } else if constexpr (kIsList<T>) {
     if (depth == 0) in.fault();
     for (size_t n = in.count(); n > 0 && in.ok(); --n) get(in, &value->emplace_back(), depth - 1);
@@ -131,6 +147,19 @@ void get(Decoder& in, T* value, int depth) {
   } else {
     std::apply([&](auto&... field) { (get(in, &field, depth), ...); }, fields(*value));
   }
+}
+
+// Replaces `*bytes`, with at most one allocation.
+template <class T>
+void encode_into(const T& value, Bytes* bytes) {
+  RoomCounter counter;
+  put(counter, value);
+  bytes->clear();
+  bytes->resize_and_overwrite(counter.room, [&value](char* begin, size_t /*room*/) {
+    RoomWriter writer{begin};
+    put(writer, value);
+    return static_cast<size_t>(writer.at - begin);
+  });
 }
 
 template <class T>
@@ -144,9 +173,9 @@ Bytes encoded(const T& value) {
 template <class T>
 Result<T> decoded(BytesView bytes, const char* complaint) {
   Decoder in(bytes);
-  T value;
-  get(in, &value);
-  if (!in.done()) return fail(ErrorKind::corrupt, complaint);
+  Result<T> value(std::in_place);
+  get(in, &*value);
+  if (!in.done()) value = fail(ErrorKind::corrupt, complaint);
   return value;
 }
 

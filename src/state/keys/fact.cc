@@ -61,9 +61,7 @@ struct FactWords {
 }  // namespace
 
 void encode_fact(const Fact& fact, Bytes* out) {
-  out->clear();
-  Encoder encoder(out);
-  codec::put(encoder, fact);
+  codec::encode_into(fact, out);
 }
 
 Result<Fact> decode_fact(BytesView in) {
@@ -76,6 +74,17 @@ std::optional<LeaseEndFact> lease_end_of(BytesView encoded) {
   if (!encoded.starts_with(kPlace)) return std::nullopt;
   const auto fact = decode_fact(encoded);
   return fact ? std::optional(std::get<LeaseEndFact>(*fact)) : std::nullopt;
+}
+
+BytesView first_key_of_fact(BytesView encoded) {
+  static_assert(std::is_same_v<std::variant_alternative_t<0, Fact>, ChangeFact>);
+  Decoder in(encoded);
+  if (in.varint() != 0) return {};
+  in.varint();  // revision
+  in.bytes();   // branches
+  in.varint();  // number of writes
+  in.varint();  // kind of the first one
+  return in.bytes();
 }
 
 std::string fact_text(BytesView encoded) {

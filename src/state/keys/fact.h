@@ -54,6 +54,8 @@ void encode_fact(const Fact& fact, Bytes* out);
 Result<Fact> decode_fact(BytesView in);
 // Returns nothing for any other fact, without decoding it.
 std::optional<LeaseEndFact> lease_end_of(BytesView encoded);
+// Returns the key of the first write, or an empty one, without decoding the fact.
+BytesView first_key_of_fact(BytesView encoded);
 // In words, without values and passwords: "revision 7: put a (3 bytes, version 2)". Keys may be any bytes.
 std::string fact_text(BytesView encoded);
 

@@ -10,6 +10,7 @@
 #include "base/checksum.h"
 #include "base/overloaded.h"
 #include "base/plant.h"
+#include "state/keys/store/allocation.h"
 
 namespace conclave::keys {
 namespace {
@@ -17,29 +18,6 @@ namespace {
 template <size_t kCount>
 uint64_t digest_of_words(const uint64_t (&words)[kCount]) {
   return xxh3_64({reinterpret_cast<const char*>(words), sizeof(words)});
-}
-
-// An object with `size` more bytes behind it.
-template <class T>
-T* make_with(size_t size, const T& head) {
-  return new (::operator new(sizeof(T) + size)) T(head);
-}
-
-Version* make_version(Key* key, const Entry& entry, uint32_t place) {
-  Version head{key->newest, key, entry.mod_revision, static_cast<uint32_t>(entry.value.size()), place};
-  if (entry.version == 0) {
-    head.size_or_check = static_cast<uint32_t>(entry.digest()) | Version::kDeletion;
-    return make_with(0, head);
-  }
-  Version* const version = make_with(sizeof(Version::Put) + entry.value.size(), head);
-  auto* const put = new (version + 1) Version::Put{entry.create_revision, entry.version, entry.lease, entry.digest()};
-  std::ranges::copy(entry.value, reinterpret_cast<char*>(put + 1));
-  return version;
-}
-
-template <class T>
-T* copy_of(const T* object, size_t size) {
-  return static_cast<T*>(std::memcpy(::operator new(size), object, size));
 }
 
 // The order of the set stays, because the name does.
@@ -68,15 +46,14 @@ void Keyspace::clear() {
 }
 
 void Keyspace::clear(Discarded& discarded) {
-  CONCLAVE_ASSERT(!snapshot_needs_);
+  CONCLAVE_ASSERT(!unwritten_);
   pins_ = std::make_shared<Pin::Positions>();
   lease_walks_.clear();
   discarded.take(leases_);
   checkpoints_.clear();
-  discarded.take(keys_, [](Key* key, Discarded&) {
-    while (key->newest != nullptr) ::operator delete(std::exchange(key->newest, key->newest->previous));
-    ::operator delete(key);
-  });
+  values_.keep_alive_in(discarded);
+  discarded.take(keys_, [](Key* key, Discarded&) { free_key(key); });
+  names_.clear(discarded);
   census_.clear();
   discarded.take(history_);
   deleted_before_.clear();
@@ -253,12 +230,11 @@ void Keyspace::remove_checkpoint(int64_t lease) {
 // --- versions
 
 Key* Keyspace::key_named(BytesView name) {
-  const auto next = keys_.lower_bound(name);
-  if (next != keys_.end() && (*next)->name() == name) return *next;
+  if (Key* const known = names_.find(name)) return known;
   bytes_ += key_bytes(name.size());
-  Key* const key = make_with(name.size(), Key{.newest = nullptr, .size = static_cast<uint32_t>(name.size())});
-  std::ranges::copy(name, reinterpret_cast<char*>(key + 1));
-  keys_.insert(next, key);
+  Key* const key = make_key(name);
+  keys_.insert(keys_.end(), key);  // The hint is right while a snapshot is loaded.
+  names_.insert(key);
   census_.entered(key, end_of_changes());
   return key;
 }
@@ -269,7 +245,7 @@ Version* Keyspace::add_version(Key* key, const Entry& entry, uint32_t place) {
     live_digest_ -= before->put().digest;
     --live_count_;
   }
-  key->newest = make_version(key, entry, place);
+  key->newest = make_version(key, entry, place, values_);
   census_.written(*key->newest);
   bytes_ += version_bytes(*key->newest);
   if (!key->newest->is_deletion()) {
@@ -307,8 +283,8 @@ void Keyspace::move_to_lease(const Version& version) {
 }
 
 const Version* Keyspace::find(BytesView key, Moment moment) const {
-  const auto found = keys_.find(key);
-  return found == keys_.end() ? nullptr : (*found)->at(moment);
+  const Key* const found = names_.find(key);
+  return found == nullptr ? nullptr : found->at(moment);
 }
 
 // --- the history
@@ -348,38 +324,41 @@ uint64_t Keyspace::deleted_bytes() const {
   return sample < deleted_before_.size() ? deleted_ - deleted_before_[sample] : 0;
 }
 
-uint64_t Keyspace::first_needed() const {
-  return std::min(snapshot_needs_.value_or(UINT64_MAX), pins_->empty() ? UINT64_MAX : *pins_->begin());
-}
-
 uint64_t Keyspace::compacted_bytes_from(uint64_t position) const {
   return position < first_kept_ ? totals_at(first_kept_).bytes - totals_at(position).bytes : 0;
 }
 
 // The version itself stays as a part of the base, unless it is a deletion; all that it has replaced goes.
 size_t Keyspace::sweep(size_t versions) {
-  const uint64_t swept_before = swept_, bytes_before = bytes_;
-  for (; versions > 0 && can_sweep(); --versions, ++swept_) {
+  const uint64_t wanted = versions, bytes_before = bytes_;
+  for (; versions > 0 && !garbage_.empty(); --versions) {
+    Budget one(1);
+    garbage_.free_some(one);
+  }
+  for (; versions > 0 && can_sweep_history(); --versions, ++swept_) {
     Version* const version = history_.front().version;
     history_.pop_front();
+    if (unwritten_) unwritten_->on_swept(swept_, *version);
     if (swept_ % kChangesPerSample == 0) deleted_before_.pop_front();
     bytes_ -= kHistoryEntryBytes;
     free_from(std::exchange(version->previous, nullptr));
     if (Key* const key = version->key; version->is_deletion() && key->newest == version) {
       keys_.erase(key);
+      names_.erase(key);
       census_.left(*key);
-      free_from(version);
+      free_from(std::exchange(key->newest, nullptr));
       bytes_ -= key_bytes(key->size);
-      ::operator delete(key);
+      free_key(key);
     }
   }
-  return (swept_ - swept_before) * cost::kUpdate + (bytes_before - bytes_) / 4;
+  return (wanted - versions) * cost::kUpdate + (bytes_before - bytes_) / 4;
 }
 
 void Keyspace::free_from(Version* version) {
   while (version != nullptr) {
     bytes_ -= version_bytes(*version);
-    ::operator delete(std::exchange(version, version->previous));
+    Version* const dropped = std::exchange(version, version->previous);
+    if (!unwritten_ || !unwritten_->retain(swept_, dropped)) free_version(dropped);
   }
 }
 
@@ -392,14 +371,13 @@ bool Keyspace::defragment(Bytes* next, Budget& budget) {
     if (budget.is_spent()) return *next = key->name(), false;
     Version* const version = key->newest;
     if (version->previous != nullptr || version->mod_revision >= in_history) continue;
-    Key* const moved = copy_of(key, sizeof(Key) + key->size);
-    moved->newest = copy_of(version, version->allocated_bytes());
-    moved->newest->key = moved;
+    if (unwritten_ && unwritten_->refers_to(*version)) continue;
+    Key* const moved = copy_key(*key, values_);
+    names_.replace(key, moved);
     if (version->lease() != 0) replace_in(leases_.at(version->lease()).keys.find(key), moved);
     replace_in(place, moved);
     budget.spend(cost::kUpdate + key->size + version->allocated_bytes());
-    ::operator delete(version);
-    ::operator delete(key);
+    free_key(key);
   }
   return true;
 }

@@ -21,11 +21,14 @@
 #include <vector>
 
 #include "absl/container/btree_map.h"
+#include "base/memory/value_blocks.h"
 #include "base/work/budget.h"
 #include "base/work/discarded.h"
 #include "state/keys/census.h"
 #include "state/keys/fact.h"
 #include "state/keys/pin.h"
+#include "state/keys/store/name_index.h"
+#include "state/keys/store/unwritten.h"
 #include "state/keys/users.h"
 #include "state/keys/version.h"
 
@@ -49,10 +52,10 @@ class Keyspace {
   std::optional<Verdict> apply(const Fact& fact, Budget& budget);
   // No snapshot may begin meanwhile.
   bool is_applying() const { return partial_.has_value(); }
-  // Frees up to so many compacted versions, except those that a pin or a snapshot still needs. Returns an
-  // estimate of the work.
+  // Frees up to so many compacted versions, except those that a pin still needs. A running snapshot takes over those
+  // that it has yet to write. Returns an estimate of the work.
   size_t sweep(size_t versions);
-  bool can_sweep() const { return swept_ < first_kept_ && swept_ < first_needed(); }
+  bool can_sweep() const { return can_sweep_history() || !garbage_.empty(); }
   // As it was before the first fact. REQUIRES: no snapshot is being taken.
   void clear();
   void clear(Discarded& discarded);
@@ -70,11 +73,9 @@ class Keyspace {
   template <class Visit>
   size_t for_each(Span span, Moment moment, Visit visit) const {
     size_t looked_at = 0;
-    for (auto key = keys_.lower_bound(span.key); key != keys_.end() && !span.ends_before((*key)->name()); ++key) {
-      ++looked_at;
-      const Version* const version = (*key)->newest->at(moment, &looked_at);
-      if ((version != nullptr && !visit(*version)) || span.is_one_key()) break;
-    }
+    Bytes next;
+    Budget all = Budget::unlimited();
+    any_of(span, moment, &next, all, &looked_at, [&](const Version& version) { return !visit(version); });
     return looked_at;
   }
   // Returns whether `test(const Version&)` holds for a key at that moment, from the key `*next` on if that is set.
@@ -82,14 +83,20 @@ class Keyspace {
   template <class Test>
   std::optional<bool> any_of(Span span, Moment moment, Bytes* next, Budget& budget, size_t* looked_at,
                              Test test) const {
+    const auto passes = [&](const Key& key) {
+      const size_t before = (*looked_at)++;
+      const Version* const version = key.newest->at(moment, looked_at);
+      budget.spend((*looked_at - before) * 2 * cost::kStep + key.size / 8);
+      return version != nullptr && test(*version);
+    };
+    if (span.is_one_key()) {
+      const Key* const key = names_.find(span.key);
+      return key != nullptr && passes(*key);
+    }
     auto key = keys_.lower_bound(next->empty() ? span.key : BytesView(*next));
     for (bool is_first = true; key != keys_.end() && !span.ends_before((*key)->name()); ++key, is_first = false) {
       if (!is_first && budget.is_spent()) return *next = (*key)->name(), std::nullopt;
-      const size_t before = (*looked_at)++;
-      const Version* const version = (*key)->newest->at(moment, looked_at);
-      budget.spend((*looked_at - before) * 2 * cost::kStep + (*key)->size / 8);
-      if (version != nullptr && test(*version)) return true;
-      if (span.is_one_key()) break;
+      if (passes(**key)) return true;
     }
     return false;
   }
@@ -100,12 +107,14 @@ class Keyspace {
     size_t looked_at = 0;
     return span.is_one_key() ? 1 : census_.count(span, &looked_at).indexed;
   }
+  // As NameIndex::prefetch().
+  void prefetch(BytesView key) const { names_.prefetch(key); }
   // Null: there is no such key. Versions are valid until the next sweep.
   const Version* find(BytesView key, Moment moment = {}) const;
   // Likewise, but it may be a deletion, or part of a fact that is being applied.
   const Version* newest_version(BytesView key) const {
-    const auto found = keys_.find(key);
-    return found == keys_.end() ? nullptr : (*found)->newest;
+    const Key* const found = names_.find(key);
+    return found == nullptr ? nullptr : found->newest;
   }
 
   // --- the history, by positions that stay until the keyspace is cleared. What an apply has compacted can be read
@@ -118,9 +127,10 @@ class Keyspace {
   const Version& change(uint64_t position) const { return *history_[position - swept_].version; }
   // REQUIRES: the position has not been swept.
   Pin pin(uint64_t position) const { return {pins_, position}; }
-  // The memory of compacted versions that cannot be freed because of this pin, or because of the snapshot.
+  // The memory of compacted versions that cannot be freed because of this pin.
   uint64_t bytes_held_by(const Pin& pin) const { return compacted_bytes_from(pin.position()); }
-  uint64_t bytes_held_by_snapshot() const { return snapshot_needs_ ? compacted_bytes_from(*snapshot_needs_) : 0; }
+  // The memory of compacted versions that the running snapshot has yet to write. It is not part of memory_bytes().
+  uint64_t bytes_held_by_snapshot() const { return unwritten_ ? unwritten_->retained_bytes() : 0; }
   // What a compaction of everything would free.
   uint64_t history_bytes() const { return totals_.bytes - totals_at(first_kept_).bytes; }
   // About how much of that belongs to deleted keys, and was in use before they were deleted.
@@ -205,7 +215,7 @@ class Keyspace {
   Totals totals_at(uint64_t position) const {
     return position == end_of_changes() ? totals_ : history_[position - swept_].before;
   }
-  uint64_t first_needed() const;
+  bool can_sweep_history() const { return swept_ < first_kept_ && (pins_->empty() || swept_ < *pins_->begin()); }
   uint64_t compacted_bytes_from(uint64_t position) const;
   // `ttl_seconds` is 0 if the lease is new.
   void tell_lease_walks(int64_t lease, int64_t ttl_seconds);
@@ -214,7 +224,9 @@ class Keyspace {
   bool open_ = false;
   int64_t revision_ = 1;
   int64_t compacted_ = -1;
+  ValueBlocks values_;
   Index keys_;
+  NameIndex names_;
   Census census_{keys_};
   std::deque<Change> history_;
   uint64_t swept_ = 0;       // the position of history_.front()
@@ -238,7 +250,8 @@ class Keyspace {
   uint32_t imports_ = 0;  // facts applied by this process
 
   // Readers that span several turns of the loop.
-  std::optional<uint64_t> snapshot_needs_;  // the history from this position on
+  std::optional<Unwritten> unwritten_;  // while a snapshot runs
+  Discarded garbage_;                   // what snapshots still held when they ended
   std::shared_ptr<Pin::Positions> pins_ = std::make_shared<Pin::Positions>();
   mutable std::vector<std::weak_ptr<FormerLeases>> lease_walks_;
 };

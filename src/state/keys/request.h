@@ -85,5 +85,7 @@ Bytes encode(const Verdict& verdict);
 // Errors: corrupt.
 Result<Request> decode_request(BytesView in);
 Result<Verdict> decode_verdict(BytesView in);
+// Guesses the key that a request needs first, without decoding it. It is only good for prefetching.
+BytesView first_key_of_request(BytesView encoded);
 
 }  // namespace conclave::keys

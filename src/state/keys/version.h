@@ -34,8 +34,9 @@ struct Moment {
 struct Version;
 
 struct Key {
-  Version* newest;
-  uint32_t size;
+  Version* newest = nullptr;
+  Key* next_in_bucket = nullptr;  // of the NameIndex
+  uint32_t size = 0;
   uint32_t stretch = 0;  // its number in the Census
 
   BytesView name() const { return {reinterpret_cast<const char*>(this + 1), size}; }
@@ -106,7 +107,7 @@ struct ByName {
 
 // What they take of memory, with their places in the indexes.
 constexpr uint64_t key_bytes(size_t name_size) {
-  return sizeof(Key) + name_size + 16;
+  return sizeof(Key) + name_size + 24;
 }
 constexpr uint64_t version_bytes(size_t value_size) {
   return sizeof(Version) + sizeof(Version::Put) + value_size + value_size / 16 + 8;

@@ -33,6 +33,12 @@ Entry Overlay::entry_of(const Keys::value_type& pending) const {
 
 // The first slice tests all pending keys, so it does not matter which of them are applied before the next one.
 std::optional<bool> Overlay::any_of(Span span, Searches::Progress at, Test test) const {
+  if (span.is_one_key()) {
+    ++*at.looked_at;
+    at.budget.spend(3 * cost::kStep + span.key.size() / 8);
+    const std::optional<Entry> entry = find(span.key);
+    return entry && test(*entry);
+  }
   auto pending = at.next_key->empty() ? keys_.lower_bound(span.key) : keys_.end();
   for (; pending != keys_.end() && !span.ends_before(pending->first); ++pending, at.budget.spend(cost::kStep)) {
     ++*at.looked_at;
@@ -44,12 +50,20 @@ std::optional<bool> Overlay::any_of(Span span, Searches::Progress at, Test test)
   });
 }
 
+const Overlay::Found& Overlay::search(BytesView key) const {
+  if (!key.empty() && key == found_.key) return found_;
+  found_.key = key;
+  found_.pending = keys_.lower_bound(key);
+  found_.is_pending = found_.pending != keys_.end() && found_.pending->first == key;
+  found_.applied = found_.is_pending ? nullptr : keyspace_.find(key);
+  return found_;
+}
+
 std::optional<Entry> Overlay::find(BytesView key) const {
-  if (const auto pending = keys_.find(key); pending != keys_.end()) {
-    return pending->second.kv.version == 0 ? std::nullopt : std::optional(entry_of(*pending));
-  }
-  const Version* const applied = keyspace_.find(key);
-  return applied == nullptr || is_purged(*applied) ? std::nullopt : std::optional(applied->entry());
+  const Found& found = search(key);
+  if (found.is_pending && found.pending->second.kv.version != 0) return entry_of(*found.pending);
+  if (found.applied != nullptr && !is_purged(*found.applied)) return found.applied->entry();
+  return std::nullopt;
 }
 
 int64_t Overlay::ttl_seconds(int64_t lease) const {
@@ -107,9 +121,8 @@ std::optional<std::pair<BytesView, BytesView>> Overlay::bounds_of(int64_t lease)
 
 void Overlay::write(const Entry& entry, bool keeps_value) {
   KeyValue kv{{}, entry.create_revision, entry.mod_revision, entry.version, Bytes(entry.value), entry.lease};
-  auto pending = keys_.lower_bound(entry.key);
-  if (pending == keys_.end() || pending->first != entry.key)
-    pending = keys_.emplace_hint(pending, entry.key, PendingKey{.has_applied_value = true});
+  const auto pending = keys_.try_emplace(search(entry.key).pending, Bytes(entry.key));
+  found_.key.clear();
   if (keeps_value) kv.value = std::move(pending->second.kv.value);
   if (pending->second.kv.lease != 0) leased_.erase({pending->second.kv.lease, pending->first});
   if (kv.lease != 0) leased_.emplace(kv.lease, pending->first);

@@ -24,7 +24,7 @@ class Overlay final : public View {
   int64_t revision() const override { return revision_; }
   int64_t compacted() const override { return compacted_; }
   std::optional<bool> any_of(Span span, Searches::Progress at, Test test) const override;
-  // Valid until the next change.
+  // Valid until the next change. REQUIRES: the keyspace has not changed since begin().
   std::optional<Entry> find(BytesView key) const;
   // 0: there is no such lease.
   int64_t ttl_seconds(int64_t lease) const;
@@ -38,6 +38,7 @@ class Overlay final : public View {
   // The changes that follow are of the fact with this number, which is higher than those before.
   void begin(uint64_t stamp) {
     stamp_ = stamp;
+    found_.key.clear();
     deletions_ = deleted_bytes_ = 0;
   }
   void set_revision(int64_t revision) { revision_ = revision; }
@@ -55,8 +56,8 @@ class Overlay final : public View {
  private:
   struct PendingKey {
     uint64_t stamp = 0;
-    KeyValue kv;                     // without its key
-    bool has_applied_value = false;  // instead of the one in `kv`
+    KeyValue kv;                    // without its key
+    bool has_applied_value = true;  // instead of the one in `kv`
   };
   struct PendingLease {
     uint64_t stamp = 0;
@@ -71,6 +72,16 @@ class Overlay final : public View {
   };
   using Keys = std::map<Bytes, PendingKey, std::less<>>;
 
+  // Where a key is, or would be, among the pending keys, and its applied version if it is not pending.
+  struct Found {
+    Bytes key;  // empty if nothing is remembered
+    Keys::const_iterator pending;
+    bool is_pending = false;
+    const Version* applied = nullptr;
+  };
+
+  // A request compares, reads and writes the same key, so the last search is remembered until anything changes.
+  const Found& search(BytesView key) const;
   Entry entry_of(const Keys::value_type& pending) const;
   void add_purge(Purge purge);
   bool is_purged(const Version& applied) const;
@@ -88,6 +99,7 @@ class Overlay final : public View {
   size_t deletions_ = 0;      // of that fact
   size_t deleted_bytes_ = 0;  // of their keys
   Keys keys_;
+  mutable Found found_;
   std::set<std::pair<int64_t, BytesView>> leased_;  // those of keys_ that have a lease
   std::map<int64_t, PendingLease> leases_;
   std::deque<std::pair<uint64_t, Keys::iterator>> written_keys_;  // by stamp, once for each

@@ -65,16 +65,4 @@ TEST(Reader, ManyKeysAndManyVersionsTakeManySlices) {
   }
 }
 
-TEST(Reader, TheSweepFollowsASnapshotThroughTheHistory) {
-  Master master;
-  for (int i = 0; i < 100; ++i) master.run(txn(put("a", Bytes(1000, 'x'))));
-  Cursor cursor(master.keyspace);
-  master.run(CompactRequest{100});
-  EXPECT_GT(master.keyspace.bytes_held_by_snapshot(), 100'000U);
-  Bytes bytes;
-  while (bytes.size() < 80'000) ASSERT_TRUE(cursor.next(1000, &bytes));
-  master.keyspace.sweep(1000);
-  EXPECT_LT(master.keyspace.memory_bytes(), 30'000U);
-}
-
 }  // namespace conclave::keys::testing::reader_test

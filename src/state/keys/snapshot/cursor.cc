@@ -1,5 +1,6 @@
 #include "state/keys/snapshot/cursor.h"
 
+#include <functional>
 #include <utility>
 
 #include "base/assert.h"
@@ -14,16 +15,15 @@ constexpr size_t kRecordBytes = 16;  // about, without key and value
 
 }  // namespace
 
-Cursor::Cursor(Keyspace& keyspace, uint64_t seed)
-    : keyspace_(keyspace),
-      seed_(seed),
-      base_revision_(keyspace.compacted() - 1),
-      imports_(keyspace.imports_),
-      change_turn_(keyspace.first_kept_),
-      end_of_changes_(keyspace.end_of_changes()) {
+Cursor::Cursor(Keyspace& keyspace, uint64_t seed) : keyspace_(keyspace), seed_(seed) {
   CONCLAVE_ASSERT(keyspace.is_open());
-  CONCLAVE_ASSERT(!keyspace.snapshot_needs_);
-  keyspace.snapshot_needs_ = change_turn_;
+  CONCLAVE_ASSERT(!keyspace.unwritten_);
+  const Unwritten::Extent extent{.base_revision = keyspace.compacted() - 1,
+                                 .last_revision = keyspace.revision(),
+                                 .imports = keyspace.imports_,
+                                 .first_change = keyspace.first_kept_,
+                                 .end_of_changes = keyspace.end_of_changes()};
+  keyspace.unwritten_.emplace(extent, keyspace.garbage_);
   checkpoints_.reserve(keyspace.checkpoints().size());
   for (const auto& [lease, seconds_left] : keyspace.checkpoints()) checkpoints_.push_back({lease, seconds_left});
   Encoder out(&records_);
@@ -49,15 +49,19 @@ bool Cursor::next(size_t size_hint, Sink sink, absl::FunctionRef<bool(uint64_t)>
   versions_.clear();
   bytes_ = 0;
   name_ = std::to_underlying(record);
+  Unwritten& unwritten = *keyspace_.unwritten_;
+  const size_t steps = size_hint / kRecordBytes + 1;
+  unwritten.free_taken(steps);
+  const auto take = [&](const Version& version) { return gather(version, size_hint); };
   switch (stage_) {
     case Stage::leases:
       emit_leases(size_hint, sink);
       break;
     case Stage::base:
-      gather_base(size_hint);
+      if (unwritten.take_base(keyspace_.keys_, steps, take)) stage_ = Stage::changes;
       break;
     case Stage::changes:
-      gather_changes(size_hint);
+      if (unwritten.take_changes(std::bind_front(&Keyspace::change, &keyspace_), take)) stage_ = Stage::checkpoints;
       break;
     default:
       emit_checkpoints(size_hint, sink);
@@ -111,42 +115,6 @@ bool Cursor::gather(const Version& version, size_t size_hint) {
   const size_t bytes = kRecordBytes + version.key->size + version.value_size();
   bytes_ += bytes;
   return bytes_ >= size_hint || (bytes_ >= size_hint / 4 && digest % (size_hint / 2 + 1) < bytes);
-}
-
-void Cursor::gather_base(size_t size_hint) {
-  const auto is_later = [this](const Version& version) {
-    return version.mod_revision > base_revision_ || version.place > (Version::kImported | imports_);
-  };
-  size_t steps_left = size_hint / kRecordBytes + 1;  // for versions that are passed over
-  bool has_ended = false;
-  for (auto key = keyspace_.keys_.lower_bound(BytesView(key_turn_)); key != keyspace_.keys_.end(); ++key) {
-    if (has_ended) {
-      key_turn_ = (*key)->name();
-      return;
-    }
-    const Version* version = version_turn_ != nullptr ? std::exchange(version_turn_, nullptr) : (*key)->newest;
-    for (; version != nullptr && is_later(*version) && steps_left > 0; --steps_left) version = version->previous;
-    if (version != nullptr && is_later(*version)) {
-      if (version != (*key)->newest) version_turn_ = version;
-      key_turn_ = (*key)->name();
-      return;
-    }
-    if (version != nullptr && !version->is_deletion()) {
-      has_ended = gather(*version, size_hint);
-    } else if (steps_left > 0) {
-      --steps_left;
-    }
-    has_ended = has_ended || steps_left == 0;
-  }
-  stage_ = Stage::changes;
-}
-
-void Cursor::gather_changes(size_t size_hint) {
-  while (change_turn_ < end_of_changes_) {
-    if (gather(keyspace_.change(change_turn_++), size_hint)) break;
-  }
-  keyspace_.snapshot_needs_ = change_turn_;
-  if (change_turn_ == end_of_changes_) stage_ = Stage::checkpoints;
 }
 
 }  // namespace conclave::keys

@@ -1,5 +1,5 @@
 // Emits the keyspace as it was when the cursor was made, while facts go on being applied. No version has to be copied
-// for that: versions never change, and none is freed before the cursor has passed it. Loop thread only.
+// for that: versions never change, and store/unwritten.h keeps those that are compacted. Loop thread only.
 //
 // Versions are emitted in pieces. The versions themselves decide where a piece ends, so the next snapshot has the same
 // pieces wherever nothing has changed, and its writer can copy them from the previous file.
@@ -23,7 +23,7 @@ class Cursor {
   // `seed` is a secret, so that clients cannot make two pieces with one name.
   // REQUIRES: the keyspace is open, has no other cursor, and outlives this one.
   explicit Cursor(Keyspace& keyspace, uint64_t seed = 0);
-  ~Cursor() { keyspace_.snapshot_needs_.reset(); }
+  ~Cursor() { keyspace_.unwritten_.reset(); }
   Cursor(const Cursor&) = delete;
   Cursor& operator=(const Cursor&) = delete;
 
@@ -42,8 +42,6 @@ class Cursor {
 
   void emit_leases(size_t bytes, Sink sink);
   void emit_checkpoints(size_t bytes, Sink sink);
-  void gather_base(size_t size_hint);
-  void gather_changes(size_t size_hint);
   // Adds a version to the piece. Returns true if the piece ends with it.
   bool gather(const Version& version, size_t size_hint);
   template <class Put>
@@ -56,13 +54,7 @@ class Cursor {
   LeaseWalk leases_{keyspace_};
   std::vector<Checkpoint> checkpoints_;
   size_t checkpoint_turn_ = 0;
-  const int64_t base_revision_;
-  const uint32_t imports_;
-  Bytes key_turn_;
-  // Where the search among the versions of that key continues. A later version needs it, so it is not freed or moved.
-  const Version* version_turn_ = nullptr;
-  uint64_t change_turn_;
-  const uint64_t end_of_changes_;
+
   // These describe the current piece. The pointers are valid only within one call of next().
   std::vector<const Version*> versions_;
   size_t bytes_ = 0;
