@@ -28,7 +28,9 @@ Result<Message> read_json(BytesView in);
 
 template <class Message>
 Bytes encode(Format format, const Message& message) {
+  constexpr size_t kUsualBytes = 63;  // The response to a write fits in it.
   Bytes out;
+  out.reserve(kUsualBytes);
   format == Format::json ? write_json(message, &out) : write_protobuf(message, &out);
   return out;
 }

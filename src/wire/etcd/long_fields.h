@@ -19,6 +19,13 @@ struct EventView {
   std::optional<keys::Entry> prev_kv;
 };
 
+// The RangeResponse for a single key. It points into the keyspace too, and is only written as protobuf.
+struct KeyResponse {
+  Header header;
+  std::optional<keys::Entry> kv;
+  int64_t count = 0;
+};
+
 struct Gap {
   const void* field = nullptr;  // an empty vector or optional in the message
   size_t bytes = 0;             // of its items

@@ -199,6 +199,7 @@ CONCLAVE_INSTANCES(StoredUser)
 CONCLAVE_INSTANCES(StoredRole)
 #undef CONCLAVE_INSTANCES
 template void write_protobuf(const keys::Entry&, Bytes*);
+template void write_protobuf(const KeyResponse&, Bytes*);
 
 template <class Message>
 Bytes protobuf_with_gaps(const Message& message, std::span<Gap> gaps) {

@@ -32,7 +32,8 @@ void write_frame(const RelayFrame& frame, Bytes* out, size_t omitted) {
   Encoder encoder(out);
   encoder.u8(std::to_underlying(frame.kind));
   encoder.varint(frame.call);
-  if (frame.kind == RelayFrame::Kind::begin) {
+  if (frame.kind == RelayFrame::Kind::unary) encoder.u8(std::to_underlying(frame.method));
+  if (frame.kind == RelayFrame::Kind::begin || frame.kind == RelayFrame::Kind::unary) {
     encoder.boolean(frame.needs_leader);
     encoder.bytes(frame.token);
   } else if (frame.kind == RelayFrame::Kind::status) {
@@ -53,7 +54,9 @@ void write_frame(const RelayFrame& frame, Bytes* out, size_t omitted) {
 Result<RelayFrame> read_frame(BytesView in) {
   Decoder decoder(in);
   RelayFrame frame{.kind = static_cast<RelayFrame::Kind>(decoder.u8()), .call = decoder.varint()};
-  if (frame.kind == RelayFrame::Kind::begin) {
+  if (frame.kind == RelayFrame::Kind::unary) frame.method = static_cast<Method>(decoder.u8());
+  if (frame.method > Method::resign) decoder.fault();
+  if (frame.kind == RelayFrame::Kind::begin || frame.kind == RelayFrame::Kind::unary) {
     frame.needs_leader = decoder.boolean();
     frame.token = decoder.bytes();
   } else if (frame.kind == RelayFrame::Kind::status) {
@@ -68,7 +71,7 @@ Result<RelayFrame> read_frame(BytesView in) {
     frame.partial = decoder.varint();
   }
   frame.bytes = decoder.rest();
-  const bool known = frame.kind >= RelayFrame::Kind::begin && frame.kind <= RelayFrame::Kind::buffers;
+  const bool known = frame.kind >= RelayFrame::Kind::begin && frame.kind <= RelayFrame::Kind::reply;
   if (!decoder.ok() || !known) return fail(ErrorKind::corrupt, "malformed relay frame");
   return frame;
 }

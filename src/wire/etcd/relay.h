@@ -11,6 +11,7 @@
 #include "base/bytes.h"
 #include "base/result.h"
 #include "env/network.h"
+#include "wire/etcd/methods.h"
 #include "wire/etcd/status.h"
 
 namespace conclave::wire::etcd {
@@ -45,12 +46,15 @@ struct RelayFrame {
     part = 8,      // from the server, after kAcceptParts: `bytes` of a message, of which `left` more follow
     page = 9,      // from the server, the only response to a request that is no call: `http_status`, `type`, `bytes`
     buffers = 10,  // to the server, from its own HTTP/2 layer: `left` and `partial`
+    unary = 11,    // likewise: a whole gRPC call, with `method`, `token`, `needs_leader` and the request in `bytes`
+    reply = 12,    // from the server, only for such a call: the response in `bytes`, and the status OK
   };
   Kind kind = Kind::message;
   uint64_t call = 0;  // chosen by the relay, and not used again on this connection
   BytesView bytes = {};
   BytesView token = {};
   bool needs_leader = false;
+  Method method = Method::range;
   StatusCode code = StatusCode::ok;
   uint64_t left = 0;     // of `buffers`: the unsent bytes that only wait for the windows of their own calls
   uint64_t partial = 0;  // the bytes of incomplete requests, and of streams that the server does not count

@@ -82,6 +82,7 @@ void fields(keys::RangeRequest& m, auto& f) {
 void fields(OneOf<keys::RangeResponse, RangeChunk> auto& m, auto& f) {
   f(1, "header", m.header); f(2, "kvs", m.kvs); f(3, "more", m.more); f(4, "count", m.count);
 }
+void fields(KeyResponse& m, auto& f) { f(1, "header", m.header); f(2, "kvs", m.kv); f(4, "count", m.count); }
 void fields(keys::PutRequest& m, auto& f) {
   f(1, "key", m.key); f(2, "value", m.value); f(3, "lease", m.lease); f(4, "prev_kv", m.prev_kv);
   f(5, "ignore_value", m.ignore_value); f(6, "ignore_lease", m.ignore_lease);

@@ -52,7 +52,7 @@ void Layer::on_first_bytes() {
   const size_t line_bytes = first_bytes_.size() - rest.size();
   const Bytes all = std::exchange(first_bytes_, {});
   if (passes_through_) return handler_->on_data(all);
-  session_ = std::make_unique<Session>(limits_, clock_.now());
+  session_ = std::make_unique<Session>(limits_, clock_.now(), Session::Server::local);
   feed_session(BytesView(all).substr(line_bytes), all.substr(0, line_bytes).append(api::kRelayPreface));
 }
 

@@ -49,10 +49,14 @@ Session::Call* Session::find(int32_t id) {
 Result<> Session::from_client(BytesView bytes, Instant now) {
   client_heard_ = now;
   inflater_.begin_read();
+  for_server_.reserve(for_server_.size() + bytes.size());
   ssize_t taken = 0;
   header_filter_.feed(bytes, [&](BytesView filtered) {
     if (taken >= 0) taken = give_input(http2_.get(), filtered);
   });
+  for (const int32_t id : std::exchange(unannounced_, {})) {
+    if (Call* const call = find(id)) announce(id, *call);
+  }
   if (taken >= 0) return {};
   is_broken_ = true;
   return fail(ErrorKind::corrupt, fmt::format("HTTP/2: {}", nghttp2_strerror(static_cast<int>(taken))));
@@ -100,8 +104,26 @@ void Session::begin(int32_t id) {
   }
   if (!heading_.path.starts_with('/'))
     return finish(id, call, {api::StatusCode::unimplemented, "malformed method name"});
-  call.kind = lasts(api::method_of_grpc(heading_.path)) ? Kind::stream : Kind::unary;
-  begin_at_server(id, call, heading_.path);
+  const auto method = api::method_of_grpc(heading_.path);
+  call.kind = lasts(method) ? Kind::stream : Kind::unary;
+  if (server_ == Server::remote || !method || call.kind == Kind::stream)
+    return begin_at_server(id, call, heading_.path);
+  set_at_server(call, true);
+  call.unannounced = {*method, std::move(heading_.token), heading_.needs_leader};
+  unannounced_.push_back(id);
+}
+
+void Session::announce(int32_t id, Call& call, std::optional<BytesView> request) {
+  if (!call.unannounced) return;
+  api::write_frame({.kind = request ? FrameKind::unary : FrameKind::begin,
+                    .call = static_cast<uint64_t>(id),
+                    .bytes = request ? *request : grpc_path(call.unannounced->method),
+                    .token = call.unannounced->token,
+                    .needs_leader = call.unannounced->needs_leader,
+                    .method = call.unannounced->method},
+                   &for_server_);
+  call.was_sent_whole = request.has_value();
+  call.unannounced.reset();
 }
 
 void Session::begin_json(int32_t id, Call& call) {
@@ -202,6 +224,7 @@ void Session::end_upload(int32_t id) {
 
 void Session::on_request(int32_t id, Call& call, BytesView message) {
   if (call.status) return;
+  if (call.unannounced) return announce(id, call, message);
   if (call.at_server) return tell_server(FrameKind::message, id, message);
   // The health service. A session exists only while it is connected to the server; as etcd, it knows no service by
   // name.
@@ -213,6 +236,8 @@ void Session::on_request(int32_t id, Call& call, BytesView message) {
 }
 
 void Session::on_last_request(int32_t id, Call& call) {
+  if (call.was_sent_whole && call.requests.pending_bytes() == 0) return;
+  announce(id, call);
   read_requests(id, call, [&](const auto& on_message) { return call.requests.end(on_message); });
   if (call.at_server) {
     tell_server(FrameKind::end, id);
@@ -263,7 +288,8 @@ Result<> Session::from_server(BytesView bytes, Instant now) {
 }
 
 bool Session::on_server_frame(const api::RelayFrame& frame) {
-  constexpr std::array kOfServer = {FrameKind::message, FrameKind::part, FrameKind::status, FrameKind::page};
+  constexpr std::array kOfServer = {FrameKind::reply, FrameKind::message, FrameKind::part, FrameKind::status,
+                                    FrameKind::page};
   if (std::ranges::find(kOfServer, frame.kind) == kOfServer.end()) return false;
   const int32_t id = frame.call <= INT32_MAX ? static_cast<int32_t>(frame.call) : 0;
   Call* const call = find(id);
@@ -276,9 +302,11 @@ bool Session::on_server_frame(const api::RelayFrame& frame) {
     if (frame.left > api::kMessageBytesMax) return false;
     if (call->left != 0 && call->left != frame.bytes.size() + frame.left) return false;
     answer(id, *call, frame.bytes, frame.left);
-  } else {
+  }
+  if (frame.kind == FrameKind::status || frame.kind == FrameKind::reply) {
     set_at_server(*call, false);
-    finish(id, *call, {frame.code, std::string(frame.bytes)});
+    finish(id, *call,
+           frame.kind == FrameKind::reply ? api::Status() : api::Status{frame.code, std::string(frame.bytes)});
   }
   return true;
 }
@@ -301,7 +329,7 @@ void Session::answer(int32_t id, Call& call, BytesView bytes, size_t left) {
   if (call.has_headers) return;
   if (call.requests.is_json()) return send_head(id, call, 200, api::kJsonType);
   call.has_headers = true;
-  static const Headers headers({});
+  const Headers& headers = Headers::of_success();
   const nghttp2_data_provider provider = answers_provider();
   nghttp2_submit_response(http2_.get(), id, headers.leading().data(), headers.leading().size(), &provider);
 }
@@ -330,7 +358,7 @@ void Session::send_page(int32_t id, Call& call, uint64_t http_status, std::strin
 size_t Session::read_answers(int32_t id, uint8_t* into, size_t room, uint32_t* flags) {
   Call& call = calls_.at(id);
   const size_t size = std::min(room, call.answers.size() - call.sent);
-  std::copy_n(call.answers.data() + call.sent, size, into);
+  call.answers.copy(reinterpret_cast<char*>(into), size, call.sent);
   call.sent += size;
   answer_bytes_ -= size;
   const size_t left = call.answers.size() - call.sent;
@@ -343,14 +371,17 @@ size_t Session::read_answers(int32_t id, uint8_t* into, size_t room, uint32_t* f
     *flags |= NGHTTP2_DATA_FLAG_EOF;
     if (call.requests.is_json()) return size;
     *flags |= NGHTTP2_DATA_FLAG_NO_END_STREAM;
-    const Headers headers(*call.status);
-    nghttp2_submit_trailer(http2_.get(), id, headers.trailing().data(), headers.trailing().size());
+    const auto submit = [&](const Headers& headers) {
+      nghttp2_submit_trailer(http2_.get(), id, headers.trailing().data(), headers.trailing().size());
+    };
+    call.status->ok() ? submit(Headers::of_success()) : submit(Headers(*call.status));
   }
   return size;
 }
 
 void Session::finish(int32_t id, Call& call, api::Status status) {
   if (call.status) return;
+  announce(id, call);
   // The server counts the call under the code that the client gets.
   if (call.at_server) tell_server(FrameKind::cancel, id, Bytes(1, static_cast<char>(status.code)));
   set_at_server(call, false);
@@ -386,7 +417,11 @@ void Session::on_frame_sent(const nghttp2_frame& frame) {
 }
 
 Bytes Session::take_for_client(size_t room) {
+  constexpr size_t kFramingBytes = 1 << 10;
   Bytes out;
+  const size_t flowing = std::min(room, answer_bytes_ - std::min(answer_bytes_, stalled_bytes_));
+  const auto window = static_cast<size_t>(std::max(nghttp2_session_get_remote_window_size(http2_.get()), 0));
+  if (flowing > 0) out.reserve(std::min(flowing, window) + kFramingBytes);
   if (server_heard_) is_broken_ = is_broken_ || !take_output(http2_.get(), room, &out);
   const bool has_room = out.size() < room && nghttp2_session_get_remote_window_size(http2_.get()) > 0;
   stalled_bytes_ = has_room ? answer_bytes_ : std::min(stalled_bytes_, answer_bytes_);
@@ -410,6 +445,7 @@ void Session::probe_server() {
 }
 
 void Session::leave_server(int32_t id, Call& call) {
+  announce(id, call);
   if (call.at_server) tell_server(FrameKind::cancel, id);
   set_at_server(call, false);
 }

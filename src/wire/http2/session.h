@@ -13,10 +13,10 @@
 
 #include <array>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
-#include <unordered_map>
 #include <vector>
 
 #include "base/codec/frame.h"
@@ -33,7 +33,10 @@ namespace conclave::http2 {
 
 class Session {
  public:
-  Session(const Limits& limits, Instant now);
+  // A server in another process may be of an earlier release, which knows no frames for whole calls.
+  enum class Server : uint8_t { remote, local };
+
+  Session(const Limits& limits, Instant now, Server server = Server::remote);
   Session(const Session&) = delete;
   Session& operator=(const Session&) = delete;
 
@@ -72,6 +75,13 @@ class Session {
   static constexpr size_t kStreamBytes = 768;  // here and in libnghttp2
 
   enum class Kind : uint8_t { unary, stream, health_check, health_watch };
+  // A unary call that waits for its request, so that the server can get both together.
+  struct Unannounced {
+    api::Method method;
+    std::string token;
+    bool needs_leader;
+  };
+
   struct Call {
     Kind kind = Kind::unary;
     Instant deadline = api::kNoDeadline;
@@ -82,6 +92,8 @@ class Session {
     size_t left = 0;         // of a message that the server sends in parts
     bool at_server = false;  // the server has it, and has not sent its status
     bool has_headers = false;
+    bool was_sent_whole = false;
+    std::optional<Unannounced> unannounced;
     bool wraps_results = false;  // it is a stream in JSON
     bool paused = false;
     std::optional<api::Status> status;
@@ -111,6 +123,8 @@ class Session {
 
   void begin(int32_t id);
   void begin_at_server(int32_t id, Call& call, std::string_view path);
+  // Tells the server of an unannounced call, with its request if there is one.
+  void announce(int32_t id, Call& call, std::optional<BytesView> request = std::nullopt);
   void begin_json(int32_t id, Call& call);
   // Returns false if the call has ended, because its timeout is malformed or has already passed.
   bool set_deadline(int32_t id, Call& call);
@@ -137,10 +151,12 @@ class Session {
   Call* find(int32_t id);
 
   const Limits limits_;
+  const Server server_;
   HeaderFilter header_filter_;
   Inflater inflater_;
-  std::unordered_map<int32_t, Call> calls_;  // by the number of their stream, which is their number at the server too
+  std::map<int32_t, Call> calls_;  // by the number of their stream, which is their number at the server too
   size_t calls_at_server_ = 0;
+  std::vector<int32_t> unannounced_;  // The calls wait no longer than until the end of the current input.
   Heading heading_;
   FrameReader frames_;
   Bytes for_server_;

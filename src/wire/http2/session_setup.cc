@@ -58,7 +58,8 @@ const nghttp2_session_callbacks* Session::callbacks() {
   return made;
 }
 
-Session::Session(const Limits& limits, Instant now) : limits_(limits), frames_(kAnswerBytesMax), client_heard_(now) {
+Session::Session(const Limits& limits, Instant now, Server server)
+    : limits_(limits), server_(server), frames_(kAnswerBytesMax), client_heard_(now) {
   nghttp2_option* options = nullptr;
   if (nghttp2_option_new(&options) != 0) throw std::bad_alloc();
   nghttp2_option_set_no_auto_ping_ack(options, 1);

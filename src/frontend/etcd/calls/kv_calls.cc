@@ -65,6 +65,15 @@ size_t keys_searched_by(const keys::TxnRequest& txn, const keys::Keyspace& keysp
   return keys;
 }
 
+// Most reads ask for the current value of one key.
+bool is_plain_get(const Call& call, const keys::RangeRequest& range) {
+  const bool filters =
+      (range.min_mod_revision | range.max_mod_revision | range.min_create_revision | range.max_create_revision) != 0;
+  const bool sorts = range.sort_order != keys::SortOrder::none || range.sort_target != keys::SortTarget::key;
+  return call.method() == api::Method::range && call.start().format == api::Format::protobuf && !range.key.empty() &&
+         range.range_end.empty() && range.revision == 0 && !range.keys_only && !range.count_only && !filters && !sorts;
+}
+
 std::string note_of_changes(const keys::Verdict& verdict) {
   return verdict.changed ? fmt::format("; the changes were committed in revision {}", verdict.revision) : "";
 }
@@ -73,7 +82,32 @@ std::string note_of_changes(const keys::Verdict& verdict) {
 
 void KvCalls::range(const CallPtr& call, keys::RangeRequest request, size_t bytes) {
   request.revision = std::max<int64_t>(request.revision, 0);
-  txn(call, alone(std::move(request)), bytes);
+  if (!is_plain_get(*call, request) || cell_.records()) return txn(call, alone(std::move(request)), bytes);
+  if (request.serializable || CONCLAVE_PLANT(range_without_barrier)) return read_key(call, std::move(request), bytes);
+  cell_.after_sync(call, bytes, [this, call, bytes, range = std::move(request)]() mutable {
+    read_key(call, std::move(range), bytes);
+  });
+}
+
+// Encodes the response straight from the keyspace. Refusals and long values are left to read().
+void KvCalls::read_key(const CallPtr& call, keys::RangeRequest&& request, size_t bytes) {
+  constexpr size_t kFieldsBytes = 100, kResponseBytesMax = 4 << 10;
+  const keys::Keyspace& keyspace = cell_.keyspace();
+  const keys::Version* const version = keyspace.find(request.key, {.revision = keyspace.revision()});
+  const size_t size = kFieldsBytes + request.key.size() + (version == nullptr ? 0 : version->value_size());
+  const bool is_permitted = keyspace.users().admit(call->caller()) == keys::Code::ok &&
+                            keyspace.users().permits(call->caller(), keys::Access::read, span_of(request));
+  if (!is_permitted || size > kResponseBytesMax || !call->is_open())
+    return read(call, alone(std::move(request)), bytes);
+
+  cell_.context().executor.jobs().within_turn(
+      [size](Budget& budget) { return budget.spend(cost::kItem + size * cost::kByte), true; });
+  api::KeyResponse response{.header = cell_.header()};
+  if (version != nullptr) response = {response.header, version->entry(), 1};
+  Bytes message;
+  message.reserve(size);
+  api::write_protobuf(response, &message);
+  call->reply_encoded(std::move(message));
 }
 
 void KvCalls::put(const CallPtr& call, keys::PutRequest request, size_t bytes) {
@@ -125,6 +159,7 @@ void KvCalls::answer_read(const CallPtr& call, keys::TxnRequest txn, size_t byte
 void KvCalls::write(CallPtr call, keys::Request request) {
   call->count_as_proposal();
   Bytes encoded = encode(request);
+  cell_.keyspace().prefetch(keys::first_key_of_request(encoded));  // A master evaluates it at the end of this turn.
   const size_t bytes = encoded.size();
   const size_t searched = keys_searched_by(std::get<keys::TxnRequest>(request.body), cell_.keyspace());
   auto done = [this, call, request = std::move(request), bytes](Cell::Answer answer) mutable {

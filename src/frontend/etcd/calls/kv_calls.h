@@ -20,6 +20,7 @@ class KvCalls {
   void import_keys(const CallPtr& call, keys::ImportRequest request);
 
  private:
+  void read_key(const CallPtr& call, keys::RangeRequest&& request, size_t bytes);
   void read(const CallPtr& call, keys::TxnRequest txn, size_t bytes);
   void answer_read(const CallPtr& call, keys::TxnRequest txn, size_t bytes, const keys::Verdict& verdict);
   void write(CallPtr call, keys::Request request);

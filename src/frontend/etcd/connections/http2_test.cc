@@ -74,6 +74,21 @@ TEST(EtcdHttp2, CallsAreServedAfterAProxyLineAndByteByByte) {
   EXPECT_EQ(api::read_protobuf<keys::PutResponse>(direct.messages[id].at(0))->header.revision, 2);
 }
 
+// A sort order makes a read take the general path, and means nothing for one key.
+TEST(EtcdHttp2, APlainGetHasTheResponseOfAGeneralRange) {
+  Direct direct;
+  direct.world.elsewhere(keys::GrantRequest{7, 600});
+  direct.world.elsewhere(txn(put("empty", ""), put("leased", "v", 7), put("long", Bytes(9000, 'x')), put("deleted")));
+  direct.world.elsewhere(txn(put("medium", Bytes(300, 'x')), keys::DeleteRequest{"deleted"}));
+  for (const char* const key : {"empty", "leased", "medium", "long", "deleted", "missing"}) {
+    const int32_t plain = direct.call(Method::range, keys::RangeRequest{.key = key, .limit = 1});
+    const int32_t general = direct.call(Method::range, keys::RangeRequest{key, "", 1, 0, keys::SortOrder::ascend});
+    direct.exchange();
+    EXPECT_THAT(direct.messages[plain], ::testing::ElementsAre(direct.messages[general].at(0))) << key;
+    EXPECT_EQ(direct.endings.at(plain).code, 0);
+  }
+}
+
 TEST(EtcdHttp2, JsonAndPagesAreServedToo) {
   Direct direct;
   EXPECT_THAT(direct.http("POST", "/v3/kv/put", R"({"key":"YQ=="})"),

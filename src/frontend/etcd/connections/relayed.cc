@@ -52,7 +52,7 @@ void Relayed::take_early_frames() {
 
 bool Relayed::take(const api::RelayFrame& frame) {
   const auto open = open_.find(frame.call);
-  if (frame.kind == FrameKind::begin && open == open_.end()) {
+  if ((frame.kind == FrameKind::begin || frame.kind == FrameKind::unary) && open == open_.end()) {
     begin(frame);
     return true;
   }
@@ -84,8 +84,9 @@ bool Relayed::take(const api::RelayFrame& frame) {
 }
 
 void Relayed::begin(const api::RelayFrame& frame) {
-  const bool is_grpc = frame.bytes.empty() || frame.bytes.starts_with('/');
-  const auto method = is_grpc ? api::method_of_grpc(frame.bytes) : route_http(frame);
+  const bool is_whole = frame.kind == FrameKind::unary;
+  const bool is_grpc = is_whole || frame.bytes.empty() || frame.bytes.starts_with('/');
+  const auto method = is_whole ? frame.method : is_grpc ? api::method_of_grpc(frame.bytes) : route_http(frame);
   if (!method && !is_grpc) return;
   if (!method)
     return finish(frame.call, {api::StatusCode::unimplemented,
@@ -105,9 +106,10 @@ void Relayed::begin(const api::RelayFrame& frame) {
                                      .format = is_grpc ? api::Format::protobuf : api::Format::json,
                                      .needs_leader = frame.needs_leader},
                                     origin_, frame.token);
-  open_.emplace_hint(open_.end(), frame.call, Open{call});
+  open_.emplace_hint(open_.end(), frame.call, Open{call, is_whole});
   account_calls();
   calls_.on_begun(*call);
+  if (is_whole) calls_.on_request(call, frame.bytes);
 }
 
 std::optional<api::Method> Relayed::route_http(const api::RelayFrame& frame) {
@@ -166,6 +168,16 @@ void Relayed::assemble(uint64_t call, Part part) {
 void Relayed::finish(uint64_t call, const api::Status& status) {
   if (assembly_ && assembly_->call == call) assembly_.reset();
   write_frame({.kind = FrameKind::status, .call = call, .bytes = status.text, .code = status.code});
+  close(call);
+}
+
+void Relayed::reply(uint64_t call, Bytes message) {
+  if (!open_.at(call).came_whole) return Protocol::reply(call, std::move(message));
+  write_frame({.kind = FrameKind::reply, .call = call, .bytes = message});
+  close(call);
+}
+
+void Relayed::close(uint64_t call) {
   if (auto open = open_.extract(call)) {
     account_calls();
     release(std::move(open.mapped().call));

@@ -32,6 +32,7 @@ class Relayed final : public Protocol {
 
   void send(uint64_t call, Part part) override;
   void finish(uint64_t call, const api::Status& status) override;
+  void reply(uint64_t call, Bytes message) override;
   bool congested(uint64_t call, size_t bytes) const override;
   size_t message_bytes_max() const override {
     return accepts_parts_ ? api::kMessageBytesMax : settings().limits.answer_bytes_max;
@@ -44,6 +45,7 @@ class Relayed final : public Protocol {
 
   struct Open {
     CallPtr call;
+    bool came_whole = false;
     bool paused = false;
   };
   // A relay of release 0.1.0 needs each message in one frame. One message at a time is collected for it.
@@ -63,6 +65,7 @@ class Relayed final : public Protocol {
   std::optional<api::Method> route_http(const api::RelayFrame& frame);
   bool has_room_for_stream() const;
   void account_calls();
+  void close(uint64_t call);
   void assemble(uint64_t call, Part part);
   void write_frame(const api::RelayFrame& frame, size_t omitted = 0);
 

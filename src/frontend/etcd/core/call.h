@@ -35,6 +35,11 @@ class Carrier {
   virtual ~Carrier() = default;
   virtual void send(uint64_t call, Part part) = 0;
   virtual void finish(uint64_t call, const api::Status& status) = 0;
+  // Sends the last message, and finishes with success.
+  virtual void reply(uint64_t call, Bytes message) {
+    send(call, {std::move(message)});
+    finish(call, {});
+  }
   // The client has not read what was sent before, or there is no memory for so many more bytes.
   virtual bool congested(uint64_t call, size_t bytes) const = 0;
   virtual size_t message_bytes_max() const = 0;
@@ -76,8 +81,7 @@ class Call {
   // REQUIRES of both: the call is open.
   size_t message_bytes_max() const { return carrier_->message_bytes_max(); }
   void send_part(Part part) {
-    if (tenant != nullptr) tenant->count_sent(part.bytes.size(), start_.began);
-    if (!start_.is_internal) metrics_.sent_bytes += part.bytes.size();
+    count_sent(part.bytes.size());
     carrier_->send(start_.number, std::move(part));
   }
   // Between these two, send() only queues its messages (C2).
@@ -99,8 +103,13 @@ class Call {
   }
   template <class Message>
   void reply(const Message& message) {
-    send(message);
-    finish(api::Status());
+    if (is_open()) reply_encoded(api::encode(start_.format, message));
+  }
+  // REQUIRES: the call is open, and does not defer its messages.
+  void reply_encoded(Bytes message) {
+    count_sent(message.size());
+    count_end(api::StatusCode::ok);
+    std::exchange(carrier_, nullptr)->reply(start_.number, std::move(message));
   }
   void finish(const api::Status& status) {
     // A client without a token cannot get a better one, so its user does not exist.
@@ -135,6 +144,10 @@ class Call {
  private:
   static constexpr size_t kDeferredBytesMax = 64 << 10;
 
+  void count_sent(size_t bytes) {
+    if (tenant != nullptr) tenant->count_sent(bytes, start_.began);
+    if (!start_.is_internal) metrics_.sent_bytes += bytes;
+  }
   void count_end(api::StatusCode code) {
     if (!is_open()) return;
     if (is_proposal_) metrics_.on_proposal_ended(code);
