@@ -24,7 +24,10 @@ void SubtreeMeter::limit(std::vector<SubtreeLimit> limits, const Tree& tree) {
 }
 
 void SubtreeMeter::count_again(const Tree& tree) {
-  for (Account& account : accounts_) account.bytes = 0;
+  for (Account& account : accounts_) {
+    account.bytes = 0;
+    account.charged_by = {};
+  }
   for (Account& account : accounts_) {
     for (const std::string& subtree : account.limit.subtrees) {
       const Totals all = Tree::totals_of(tree.find(subtree));

@@ -18,6 +18,11 @@ class SubtreeMeter {
   struct Account {
     SubtreeLimit limit;
     int64_t bytes = 0;
+    Zxid charged_by = {};  // the last transaction that has changed `bytes`
+    int64_t bytes_before = 0;
+
+    // Leaves out a multi that is applied in part.
+    int64_t bytes_at(Zxid applied) const { return charged_by > applied ? bytes_before : bytes; }
   };
 
   // What `nodes` more nodes at `path`, and `data_bytes` more of data, count for.
@@ -28,8 +33,12 @@ class SubtreeMeter {
   void limit(std::vector<SubtreeLimit> limits, const Tree& tree);
   // The tree was replaced.
   void count_again(const Tree& tree);
-  void charge(std::string_view path, int64_t bytes) {
-    if (const size_t* const place = places_.covering(path)) accounts_[*place].bytes += bytes;
+  void charge(std::string_view path, int64_t bytes, Zxid by = {}) {
+    const size_t* const place = places_.covering(path);
+    if (place == nullptr) return;
+    Account& account = accounts_[*place];
+    if (std::exchange(account.charged_by, by) != by) account.bytes_before = account.bytes;
+    account.bytes += bytes;
   }
 
   // Null: there is none. Both are valid until limit().

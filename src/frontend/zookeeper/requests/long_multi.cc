@@ -69,7 +69,7 @@ std::unique_ptr<Pipeline::Decoding> Pipeline::take_decoding() {
 }
 
 void Pipeline::answer_long_multi(PendingRequest& pending) {
-  if (pending.reply.outcome.ops.empty()) return answer(pending);
+  if (pending.reply.last || pending.reply.outcome.ops.empty()) return answer(pending);
   if (drop_if_unknown(pending)) return;
   const wire::ErrorCode code = to_wire(pending.reply.outcome.code);
   auto rest = std::make_unique<MultiAnswer>(std::move(pending.ops), std::move(pending.reply.outcome));

@@ -15,38 +15,13 @@
 #include "state/service/evaluate/promises.h"
 #include "state/service/service_impl.h"
 #include "state/tree/path.h"
+#include "state/txn/bytes_bound.h"
 #include "state/txn/cell_record.h"
 
 namespace conclave::state {
 namespace {
 
 constexpr size_t kOperationCost = 3 * cost::kUpdate / 2;
-
-// At least the encoded size, found without encoding.
-size_t bytes_bound(const Transaction& txn) {
-  size_t bytes = 96;
-  const auto add_acl = [&](const Acl& acl) {
-    for (const AclEntry& entry : acl) bytes += entry.scheme.size() + entry.id.size() + 16;
-  };
-  for (const FactBody& fact : txn.facts) {
-    bytes += 64;
-    std::visit(Overloaded{[&](const CreateTxn& t) {
-                            bytes += t.path.size() + t.data.size();
-                            add_acl(t.acl);
-                          },
-                          [&](const DeleteTxn& t) { bytes += t.path.size(); },
-                          [&](const SetDataTxn& t) { bytes += t.path.size() + t.data.size(); },
-                          [&](const SetAclTxn& t) {
-                            bytes += t.path.size();
-                            add_acl(t.acl);
-                          },
-                          [&](const CheckTxn& t) { bytes += t.path.size(); },
-                          [&](const AcquireLockTxn& t) { bytes += t.path.size(); },
-                          [&](const ReleaseLockTxn& t) { bytes += t.path.size(); }, [](const auto&) {}},
-               fact);
-  }
-  return bytes;
-}
 
 // Or their locks. Not so the facts of sessions: what these delete and release nobody caches.
 bool changes_nodes(const Transaction& txn) {
@@ -251,7 +226,8 @@ struct Evaluator::Impl {
       // Multis must not add records faster than tidy() drops them.
       if (!overlay.drop_some(*budget)) return NotAdmitted{.is_unfinished = true};
       if (std::cmp_greater((multi.ops.size() - 1) * kOperationCost, budget->left())) {
-        return context->continues ? begin_long_multi(multi, std::move(txn)) : NotAdmitted{.is_unfinished = true};
+        const bool may_begin = context->continues && garbage.free_some(*budget);
+        return may_begin ? begin_long_multi(multi, std::move(txn)) : NotAdmitted{.is_unfinished = true};
       }
       budget->spend(multi.ops.size() * kOperationCost);
     }
@@ -294,6 +270,7 @@ struct Evaluator::Impl {
       refusal = refuse(failed(multi, 0, code));
     }
     if (!overlay.undo_some(budget)) return NotAdmitted{.is_unfinished = true};
+    budget.spend(multi.ops.size() * cost::kItem);  // Each operation has an outcome.
     Refusal result = *std::move(refusal);
     abandon_long_multi();
     return result;

@@ -29,7 +29,8 @@ std::optional<std::string> Growth::limit_passed(uint64_t state_bytes_max) const 
     const SubtreeMeter::Account* const account = state_.meter.find(share.name);
     if (share.bytes <= 0 || account == nullptr || account->limit.bytes_max == 0) continue;
     const auto proposed = proposed_shares_.find(share.name);
-    const int64_t before = account->bytes + (proposed == proposed_shares_.end() ? 0 : proposed->second);
+    const int64_t before =
+        account->bytes_at(state_.last_zxid) + (proposed == proposed_shares_.end() ? 0 : proposed->second);
     if (passes(before + share.bytes, account->limit.bytes_max)) return share.name;
   }
   if (making_.bytes <= 0) return std::nullopt;
