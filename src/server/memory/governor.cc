@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "server/memory/settings.h"
+
 namespace conclave::server {
 namespace {
 
@@ -30,7 +32,8 @@ Governor::Decision Governor::decide(const Sample& now) {
   const size_t waste = minus(unknown, kProgramBytes);
   const bool wastes_much = waste > now.memory / 8;
   const bool was_thrifty = is_thrifty_;
-  is_thrifty_ = wastes_much || now.resident > now.memory / 10 * (is_thrifty_ ? 5 : 6);
+  const size_t ample = std::max(now.memory / 2, tree_share_of(now.memory)) + (is_thrifty_ ? 0 : now.memory / 10);
+  is_thrifty_ = wastes_much || now.resident > ample;
 
   // A pass is worth its work after deletions. Otherwise passes become rare while they do not help.
   if (now.is_defragmenting) last_pass_ = now.at;

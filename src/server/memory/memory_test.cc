@@ -21,6 +21,14 @@ settings::FileReader machine_with(MachineFiles files) {
   };
 }
 
+TEST(TreeShare, IsHalfOfASmallServerAnd70PercentOfALargeOne) {
+  const auto share_of = [](size_t mebibytes) { return tree_share_of(mebibytes * kMebibyte) / kMebibyte; };
+  EXPECT_EQ(share_of(1024), 488U);
+  EXPECT_EQ(share_of(4096), 2024U);
+  EXPECT_EQ(share_of(6144), 4048U);
+  EXPECT_EQ(share_of(10'240), 7168U);
+}
+
 TEST(MemoryLimit, FollowsAResizedContainerUnlessItIsConfigured) {
   std::string group = "134217728";
   const settings::FileReader read = [&group](const std::string& path) {

@@ -16,9 +16,12 @@ constexpr size_t kBusyServerBytes =
 
 }  // namespace
 
-// The other half is for the log in memory, for clients, and for what the allocator cannot use again.
+// The rest is for the log in memory, for clients, and for what the allocator cannot use again. Their limits do not grow
+// with the memory beyond a few GiB.
 size_t tree_share_of(size_t bytes) {
-  return std::max((bytes - std::min(bytes, kBusyServerBytes)) / 2, bytes / 8);
+  constexpr size_t kAmpleRestBytes = size_t{2} << 30;
+  const size_t of_large_server = std::min(bytes / 10 * 7, bytes - std::min(bytes, kAmpleRestBytes + kBusyServerBytes));
+  return std::max({of_large_server, (bytes - std::min(bytes, kBusyServerBytes)) / 2, bytes / 8});
 }
 
 size_t MemorySettings::share(size_t parts, size_t min, size_t max) const {
@@ -34,8 +37,8 @@ std::vector<settings::Setting> memory_section(MemorySettings& s) {
        "buffer limits are derived from `memory.bytes`.",
        0, kBytesMax},
       {"memory.tree_bytes_max", "", &s.tree_bytes_max, "bytes",
-       "Memory limit of the data tree (0 means half of `memory.bytes`, minus 24 MiB). Above this limit, writes that "
-       "need more memory are refused.",
+       "Memory limit of the data tree (0 means about half of `memory.bytes` up to 4 GiB, and 70 % from 7 GiB on). "
+       "Above this limit, writes that need more memory are refused.",
        0, kBytesMax},
       {"memory.warning_percent", "", &s.warning_percent, "%",
        "Log a warning when the tree reaches this percentage of its memory limit.", 1, 100},
