@@ -443,5 +443,14 @@ TEST(Outbox, TheEnginesOwnWordsAreWrittenAtOnce) {
   EXPECT_EQ(outbox.finish({.words = {3}}).persist.number, 0u);
 }
 
+TEST(PaceOfCatchUp, IsAboutAMebibyteATickWhenSlotsHoldBatches) {
+  for (const auto& [slot_bytes, slots] : {std::pair{1000U, 512U}, {8000U, 131U}, {62'000U, 16U}}) {
+    Pace pace;
+    pace.sent(10, uint64_t{10} * slot_bytes);
+    pace.tick(Index(100'000), Index(1));
+    EXPECT_EQ(pace.bound(Index(1), 16'384), slots);
+  }
+}
+
 }  // namespace
 }  // namespace conclave::consensus

@@ -1,12 +1,6 @@
 #include "consensus/parts/peers.h"
 
 namespace conclave::consensus {
-namespace {
-
-// Committed entries that a voter to be may lack: less than a moment's work, or every later write would wait for it.
-constexpr uint64_t kLagMax = 1024;
-
-}  // namespace
 
 ReplicaId best_informed(const Peers& peers, const Membership& membership) {
   const Progress* best = nullptr;
@@ -26,7 +20,7 @@ bool ready_to_vote(const Peers& peers, ReplicaId id, Index membership, Index com
   if (peer == peers.end() || !peer->second.heard()) return false;
   const Index durable = peer->second.durable();
   return now < *peer->second.heard() + config.election_timeout_max && durable >= membership &&
-         durable + kLagMax >= committed;
+         durable + peer->second.lag_max() >= committed;
 }
 
 }  // namespace conclave::consensus

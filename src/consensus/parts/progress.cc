@@ -75,6 +75,7 @@ Progress::Window Progress::room(Window window) const {
 
 void Progress::sent(Index last, size_t bytes) {
   unacknowledged_.push_back({.last = last, .bytes = bytes, .slots = last.next() - next_});
+  pace_.sent(last.next() - next_, bytes);
   next_ = last.next();
   bytes_ += bytes;
 }

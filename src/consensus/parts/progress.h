@@ -44,6 +44,8 @@ class Progress {
   Index next() const { return next_; }
   Index received() const { return received_; }
   Index durable() const { return durable_; }
+  // Committed entries that a voter to be may lack: less than a moment's work, or every later write would wait for it.
+  uint64_t lag_max() const { return 2 * pace_.slots_a_tick(); }
   std::optional<Instant> heard() const { return heard_; }
   // What it is to be sent next is not in a log in memory that begins at `first`.
   bool needs_snapshot(Index first) const { return next_ < first; }
