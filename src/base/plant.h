@@ -8,7 +8,7 @@
 // time (base/plant/catalogue.h). docs/internals/planted-bugs.md is the list.
 //
 // Only sources (.cc) that their conclave_module names under PLANTED may include this header, and no header may:
-// then every header, and every other object file, is the same in both builds. tools/check_plants.py holds that.
+// then every header, and every other object file, is the same in both builds. tools/plants.py checks that.
 #pragma once
 
 #ifdef CONCLAVE_PLANTS

@@ -58,7 +58,7 @@ struct Options {
   // differ (shown_members.h); null: it is left alone.
   std::function<std::string(const CellMembers&)> member_lines;
 
-  // A snapshot is taken after this many log entries or bytes, whichever comes first, and not before the log since the
+  // A snapshot is taken after this many transactions or bytes, whichever comes first, and not before the log since the
   // last one has grown to this share of what was written then: a large tree is not written again for every few changes.
   uint64_t snapshot_entries = 100'000;
   uint64_t snapshot_bytes = 64 << 20;
@@ -74,6 +74,7 @@ struct Options {
   // the other replicas; more mean that files were taken away, and the replica refuses to start.
   size_t missing_positions_max = 10'000;
 
+  size_t transactions_per_entry_max = 64;    // A cell that is not finalized to DataFormat::v3 writes one.
   size_t transactions_in_flight_max = 8192;  // evaluated and not yet applied
   size_t transaction_bytes_in_flight_max = 32 << 20;
 

@@ -7,7 +7,7 @@
 #include "base/probe.h"
 #include "base/server_number.h"
 #include "consensus/factory/factory.h"
-#include "replica/log/committed_entry.h"
+#include "replica/log/entry_applier.h"
 
 namespace conclave::replica {
 
@@ -137,7 +137,7 @@ Replica::Replica(const env::World& world, Options options, ReplicaOnDisk recover
     admission_.on_credentials(peer, credentials);
   });
   if (!snapshots_->list().empty()) keeper_.adopted(snapshots_->list().front(), recovered.snapshot_state_bytes);
-  keeper_.on_replayed(driver_.applied().value - recovered.snapshot.value, recovered.applied_bytes);
+  keeper_.on_replayed(recovered.applied_transactions, recovered.applied_bytes);
 }
 
 Replica::~Replica() {
@@ -260,49 +260,31 @@ env::Progress Replica::on_committed(const consensus::Entry& entry, Budget& budge
   const bool holds = mode_.state() == Mode::State::healing && !healing_.is_replacing();
   if (mode_.state() != Mode::State::applying && !holds) return env::Progress::blocked;
   if (keeper_.holds_up_applying()) return turns_.end_soon(), env::Progress::blocked;
-  const int64_t slice = world_.executor.jobs().slice();
-  if (Budget own(slice); !entry_reader_.read(entry, own))
-    return budget.spend(static_cast<size_t>(slice)), env::Progress::more;
-  const state::Transaction* const txn = entry_reader_.transaction();
-  if (!txn && !is_readable_without_transaction(entry)) return stop_at_unreadable(entry);
-  if (txn && !holds) {
-    // Each transaction may take a whole slice, so that only large ones are ever applied in part.
-    Budget own(slice);
-    const bool is_prepared = service_->prepare(*txn, own);
-    budget.spend(static_cast<size_t>(slice - own.left()));
-    if (!is_prepared) {
-      CONCLAVE_PROBE("replica.applied-in-slices");
-      return env::Progress::more;
-    }
+  if (holds && entry.kind != consensus::EntryKind::membership) {
+    budget.spend(cost::kUpdate);
+    keeper_.on_applied(entry.index, entry.payload.size(), 1);
+    healing_.hold(entry);
+    return env::Progress::done;
   }
-  budget.spend(cost::kUpdate / 2 + entry.payload.size() / 2);
-  keeper_.on_applied(entry.index, entry.payload.size());
+  const Result<bool> is_complete = applier_.apply(entry, world_.executor.jobs().slice(), budget);
+  if (!is_complete) return on_foreign_data(is_complete.error()), env::Progress::blocked;
+  if (!*is_complete) return env::Progress::more;
+  keeper_.on_applied(entry.index, entry.payload.size(), applier_.transactions());
   if (entry.kind == consensus::EntryKind::membership) {
     requests_.on_members(roster_.apply(entry));
     serving_.review();
     turns_.end_soon();
-  } else if (holds) {
-    healing_.hold(entry);
-  } else if (txn) {
-    apply(*txn, entry);
   }
-  entry_reader_.clear(*service_);
   if (!holds) digests_.on_applied(entry.index);
   return env::Progress::done;
 }
 
-env::Progress Replica::stop_at_unreadable(const consensus::Entry& entry) {
-  on_foreign_data(written_by_newer_release(entry));
-  return env::Progress::blocked;
-}
-
-void Replica::apply(const state::Transaction& txn, const consensus::Entry& entry) {
-  const state::Applied applied = service_->apply(txn);
-  if (applied.skipped) return;
-  if (CONCLAVE_PLANT(reply_before_event)) requests_.complete(applied, entry.index);
+bool Replica::on_applied(const state::Applied& applied, size_t bytes, Index complete) {
+  if (CONCLAVE_PLANT(reply_before_event)) requests_.complete(applied, complete);
   for (ReplicaObserver* observer : observers_) observer->on_applied(applied);
-  requests_.on_applied(applied, entry.index, entry.payload.size());
+  requests_.on_applied(applied, complete, bytes);
   turns_.end_soon();
+  return !keeper_.holds_up_applying();
 }
 
 void Replica::on_reads_granted(const std::vector<consensus::ReadGrant>& reads) {
@@ -415,6 +397,7 @@ void Replica::install(const storage::SnapshotFile& file) {
 // The state is that of the file now. One that heals may be behind what the engine has given out.
 void Replica::adopt(const storage::SnapshotFile& file) {
   if (mode_.replaces_state()) mode_.end_replacing();  // A small snapshot is loaded within one turn.
+  applier_.reset();
   const bool ahead = file.meta.index > driver_.applied() || CONCLAVE_PLANT(overtaken_snapshot_installed);
   note_cell();
   if (ahead) roster_.restored();
@@ -434,9 +417,9 @@ void Replica::on_healing_begins() {
   serving_.on_replacing(true);
 }
 
-void Replica::on_healed(const storage::SnapshotFile& file, uint64_t entries, uint64_t payload_bytes) {
+void Replica::on_healed(const storage::SnapshotFile& file, uint64_t transactions, uint64_t payload_bytes) {
   adopt(file);
-  keeper_.on_replayed(entries, payload_bytes);
+  keeper_.on_replayed(transactions, payload_bytes);
   serving_.on_replacing(false);
 }
 

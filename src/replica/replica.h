@@ -17,8 +17,8 @@
 #include "replica/digests/healing.h"
 #include "replica/leases/deadlines.h"
 #include "replica/leases/signs.h"
-#include "replica/log/committed_entry.h"
 #include "replica/log/driver.h"
+#include "replica/log/entry_applier.h"
 #include "replica/log/laggards.h"
 #include "replica/log/recovery.h"
 #include "replica/log/snapshot_copies.h"
@@ -64,7 +64,11 @@ struct ReplicaFigures {
   bool keeps_log_for_peers = false;  // in memory, although a snapshot covers it
 };
 
-class Replica final : public ReplicaPort, private DriverHandler, private HealingHandler, private AdmissionHandler {
+class Replica final : public ReplicaPort,
+                      private DriverHandler,
+                      private EntryApplier::Listener,
+                      private HealingHandler,
+                      private AdmissionHandler {
  public:
   // Recovers from the data directory. Errors name what is wrong and where; nothing is changed on disk by a refusal.
   static Result<std::unique_ptr<Replica>> open(const env::World& world, Options options);
@@ -125,7 +129,12 @@ class Replica final : public ReplicaPort, private DriverHandler, private Healing
   Replica(const env::World& world, Options options, ReplicaOnDisk recovered, Founding founding,
           std::unique_ptr<consensus::Engine> engine);
 
+  // EntryApplier::Listener
+  bool needs_outcome(const state::RequestTag& origin) const override { return requests_.needs_outcome(origin); }
+  bool on_applied(const state::Applied& applied, size_t bytes, Index complete) override;
+
   // DriverHandler
+  bool is_within_entry() const override { return applier_.is_within_entry(); }
   env::Progress on_committed(const consensus::Entry& entry, Budget& budget) override;
   void on_caught_up() override { lead_if_ready(); }
   void on_reads_granted(const std::vector<consensus::ReadGrant>& reads) override;
@@ -138,7 +147,7 @@ class Replica final : public ReplicaPort, private DriverHandler, private Healing
 
   // HealingHandler
   void on_healing_begins() override;
-  void on_healed(const storage::SnapshotFile& file, uint64_t entries, uint64_t payload_bytes) override;
+  void on_healed(const storage::SnapshotFile& file, uint64_t transactions, uint64_t payload_bytes) override;
   void on_healing_failed(const Error& error) override;
 
   // AdmissionHandler
@@ -158,11 +167,9 @@ class Replica final : public ReplicaPort, private DriverHandler, private Healing
   void mind_ranks();
   void install(const storage::SnapshotFile& file);
   void adopt(const storage::SnapshotFile& file);
-  void apply(const state::Transaction& txn, const consensus::Entry& entry);
   void lead_if_ready();
   void end_mastership();
   env::Progress on_committed_at_witness(const consensus::Entry& entry);
-  env::Progress stop_at_unreadable(const consensus::Entry& entry);
   void start_log_anew(const storage::SnapshotFile& file);
   PeerStatus status_of(const consensus::Member& member, const consensus::EngineStatus& engine) const;
   Instant now() const { return world_.clock.now(); }
@@ -196,7 +203,7 @@ class Replica final : public ReplicaPort, private DriverHandler, private Healing
   WitnessPeers witness_peers_;
   std::unique_ptr<WitnessLog> witness_log_;  // null: this is a full replica
   LogGap gap_;
-  EntryReader entry_reader_;
+  EntryApplier applier_{*service_, this};
   Upkeep upkeep_{world_.executor, *service_, [this] { return healing(); }};
   env::Job lease_timers_{world_.executor, "lease timers",
                          [this](Budget& budget) { return env::done_if(deadlines_.catch_up(budget)); }};

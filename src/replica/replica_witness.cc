@@ -1,12 +1,13 @@
 // What a replica does differently if it is a witness, or has one as a peer.
-#include "replica/log/committed_entry.h"
+#include "replica/log/entry_applier.h"
 #include "replica/replica.h"
 
 namespace conclave::replica {
 
 env::Progress Replica::on_committed_at_witness(const consensus::Entry& entry) {
   if (entry.kind == consensus::EntryKind::membership) {
-    if (!is_readable_without_transaction(entry)) return stop_at_unreadable(entry);
+    if (auto readable = check_membership(entry); !readable)
+      return on_foreign_data(readable.error()), env::Progress::blocked;
     roster_.apply(entry);
   }
   witness_log_->on_applied(entry);

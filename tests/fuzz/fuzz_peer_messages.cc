@@ -47,7 +47,7 @@ Bytes frame(Input& in) {
                   .answered_below = in.number(),
                   .items = std::vector<Forward::Item>(in.below(4))};
       for (auto& item : out.items) {
-        item = {.kind = static_cast<ForwardKind>(in.below(2)), .number = in.number(), .body = Blob(Bytes(in.bytes()))};
+        item = {.kind = static_cast<ForwardKind>(in.below(2)), .number = in.number(), .body = in.bytes()};
       }
       return encode(out);
     }

@@ -104,7 +104,8 @@ class Cell:
     replicas = [replica(1), replica(2, "master"), replica(3, applied=918203)]
     verdict = {"ok": True, "text": "Serving. All three replicas are caught up.", "may_fail": 1,
                "more": "One of the voters can fail without stopping the cell. Replica 2 has been master since 14:02."}
-    figures: dict[str, Any] = {"writes_s": 1240, "reads_s": 18300, "nodes": 51204, "tree_bytes": 38 << 20,
+    figures: dict[str, Any] = {"writes_s": 1240, "entries_s": 1240,
+                               "reads_s": 18300, "nodes": 51204, "tree_bytes": 38 << 20,
                                "sessions": 214, "locks": 38, "machines": 41, "transactions": 3,
                                "tree_bytes_max": 1 << 30, "keys": None, "leases": 0}
 
@@ -249,7 +250,7 @@ class NoMaster(Cell):
     replicas = [replica(1, "candidate"), unreachable(2), unreachable(3)]
     verdict = {"ok": False, "text": "No writes: no majority of replicas can be reached.", "may_fail": 0,
                "more": "Replicas 2 and 3 have been silent for 41 s. Start one of them."}
-    figures = Cell.figures | {"writes_s": 0}
+    figures = Cell.figures | {"writes_s": 0, "entries_s": 0}
 
 
 class Five(Cell):
@@ -259,7 +260,8 @@ class Five(Cell):
 class Empty(Cell):
     """A cell that was made a moment ago, and has nothing in it."""
 
-    figures = {"writes_s": 0, "reads_s": 0, "nodes": 1, "tree_bytes": 0, "sessions": 0, "locks": 0, "machines": None,
+    figures = {"writes_s": 0, "entries_s": 0,
+               "reads_s": 0, "nodes": 1, "tree_bytes": 0, "sessions": 0, "locks": 0, "machines": None,
                "transactions": 0, "tree_bytes_max": 0, "keys": None, "leases": 0}
 
     def __init__(self) -> None:

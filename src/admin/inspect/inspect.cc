@@ -11,6 +11,7 @@
 #include "consensus/factory/factory.h"
 #include "os/files/files.h"
 #include "os/log/log_line.h"
+#include "state/txn/batch.h"
 #include "state/txn/text.h"
 #include "storage/inspect.h"
 
@@ -124,12 +125,15 @@ class Printer : public Problems {
     return only_file_.empty() || path.substr(path.rfind('/') + 1) == only_file_;
   }
   bool records_shown(std::string_view path) const { return inspection_.records && shown(path); }
-  // Of a record that is a transaction, if asked for; otherwise empty.
-  std::string payload(const storage::JournalRecordView& record) const {
+  // The transactions of a record, if asked for; otherwise empty.
+  std::string payload(const storage::JournalRecordView& record, std::string_view separator) const {
     const bool transaction = record.checksum_ok && record.kind == consensus::EntryKind::transaction;
     if (!inspection_.payload || !transaction || record.payload.empty()) return "";
-    const auto txn = state::decode_transaction(record.payload);
-    return txn ? state::transaction_text(*txn) : "not a transaction: " + txn.error().message;
+    const auto all = state::decode_transactions(record.payload);
+    if (!all) return "not a transaction: " + all.error().message;
+    std::string text;
+    for (const state::Transaction& txn : *all) text.append(text.empty() ? "" : separator).append(transaction_text(txn));
+    return text;
   }
 
   const JournalInspection& inspection_;
@@ -168,7 +172,7 @@ class TextPrinter final : public Printer {
     }
     fmt::print(out_, "    {} index={} ballot={} at {} length={}{}\n", kind_name(record), record.index.value,
                to_string(record.ballot), record.offset, record.length, record.checksum_ok ? "" : " DAMAGED");
-    if (const std::string text = payload(record); !text.empty()) fmt::print(out_, "      {}\n", text);
+    if (const std::string text = payload(record, "\n      "); !text.empty()) fmt::print(out_, "      {}\n", text);
   }
   void on_lost(const storage::LostBatches& lost) override {
     fmt::print(out_, "LOST batches {} to {}\n", lost.first_sequence, lost.first_sequence + lost.count - 1);
@@ -223,7 +227,7 @@ class JsonPrinter final : public Printer {
       identity = fmt::format(R"("type":"{}","index":{},"ballot":"{}",)", kind_name(record), record.index.value,
                              to_string(record.ballot));
     }
-    const std::string text = payload(record);
+    const std::string text = payload(record, "\n");
     fmt::print(out_,
                R"({{"kind":"record",{}"offset":{},"length":{},"damaged":{}{}{}}})"
                "\n",

@@ -9,7 +9,7 @@ namespace conclave {
 enum class DataFormat : uint8_t {
   v1 = 1,  // release e81863dc
   v2 = 2,  // release 0.2.0: the cell record and lease checkpoints
-  v3 = 3,  // bcrypt hashes of etcd users
+  v3 = 3,  // log entries with several transactions, and bcrypt hashes of etcd users
 };
 
 inline constexpr DataFormat kNewestDataFormat = DataFormat::v3;

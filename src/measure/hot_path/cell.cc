@@ -38,6 +38,7 @@ std::vector<consensus::Member> members() {
 
 replica::Options options_of(const Settings& settings, ReplicaId self) {
   replica::Options options{.cell = kCell, .engine = settings.engine};
+  options.finalizes_new_cell = true;
   options.consensus.self = self;
   options.consensus.members = members();
   for (const consensus::Member& member : options.consensus.members) {

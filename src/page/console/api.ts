@@ -47,6 +47,7 @@ export interface Cell {
   replicas: Replica[];
   figures: {
     writes_s: number;
+    entries_s: number; // Several writes may share a log entry.
     reads_s: number;
     nodes: number;
     tree_bytes: number; // all data, as the limit counts it

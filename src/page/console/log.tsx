@@ -7,7 +7,7 @@ import { Card } from "./card";
 import { typed } from "./field";
 import { merged, rowsOf } from "./entries";
 
-const Row = ({ index, at, text, by, ballot, zxid }: LogEntry): JSX.Element => <tr key={String(index)}>
+const Row = ({ index, at, text, by, ballot, zxid }: LogEntry): JSX.Element => <tr key={`${index} ${zxid}`}>
   <td class="faint">{number(index)}</td><td>{at !== null && moment(at)}</td><td class="any">{visible(text)}</td>
   <td>{visible(by ?? "")}</td><td class="wide">{ballot}</td><td class="wide mono">{zxid}</td></tr>;
 

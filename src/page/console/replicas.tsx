@@ -41,7 +41,7 @@ function Position({ replica, cell }: { replica: Replica; cell: Cell }): JSX.Elem
   if (replica.applied === null) return <span class="faint">unknown</span>;
   const behind = Math.max(...cell.replicas.map(({ applied }) => applied ?? 0)) - replica.applied;
   // What other replicas tell is some moments old: they have more by now.
-  const since = cell.figures.writes_s * (replica.age_ms ?? 0) / 1000;
+  const since = cell.figures.entries_s * (replica.age_ms ?? 0) / 1000;
   return <span>{number(replica.applied)}
     {behind > 2 * since && <span class="faint small"> −{number(behind)}</span>}</span>;
 }

@@ -54,7 +54,7 @@ export const ShortTransactions = ({ open }: { open: number }): JSX.Element =>
 export const ShortLog = (): JSX.Element =>
   <Card title="Log" wide={4} more={<a href="#log">Follow</a>}>
     <Asked<LogEntry[]> path="/v1/log" show={(entries) => <ul class="lines">
-      {entries.slice(-3).reverse().map(({ index, text, by }) => <li key={String(index)} class="cut">
+      {entries.slice(-3).reverse().map(({ index, zxid, text, by }) => <li key={`${index} ${zxid}`} class="cut">
         <span class="faint">{number(index)} </span>{visible(text)}{by && <span class="soft"> by {visible(by)}</span>}
       </li>)}</ul>} />
   </Card>;

@@ -62,13 +62,14 @@ void DigestCheck::on_tick() {
   const Duration elapsed = now - std::exchange(last_tick_, now);
   if (healing_.active()) healing_.on_tick(sources());
   if (!takes_part()) return;
-  const bool is_whole = !service_.is_applying();  // healing may begin
+  const bool is_whole = !driver_.is_within_entry();  // healing may begin
   if (!wrong_ && is_whole) scrub(elapsed);
   if (!wrong_ && is_whole && std::exchange(has_news_, false)) judge(now);
   if (now >= next_report_) report(now);
 }
 
 std::vector<DigestMark> DigestCheck::own_marks() const {
+  if (driver_.is_within_entry()) return marks_.stored();
   return marks_.with({.index = driver_.applied(), .digest = service_.digest()});
 }
 

@@ -9,7 +9,7 @@
 #include "base/probe.h"
 #include "base/server_number.h"
 #include "replica/digests/tally.h"
-#include "replica/log/committed_entry.h"
+#include "replica/log/entry_applier.h"
 #include "replica/log/recovery.h"
 #include "state/keys/keyspace.h"
 
@@ -159,13 +159,11 @@ env::Progress Healing::catch_up(Budget& budget) {
   if (kept_ != nullptr && !kept_->log_differences(budget)) return env::Progress::more;
   kept_.reset();
   for (; !held_.empty(); held_.pop_front()) {
-    if (!reader_.read(held_.front(), budget)) return env::Progress::more;
-    const state::Transaction* const txn = reader_.transaction();
-    if (budget.is_spent() || (txn && !service_.prepare(*txn, budget))) return env::Progress::more;
-    if (txn) service_.apply(*txn);
-    reader_.clear(service_);
-    budget.spend(cost::kUpdate + held_.front().payload.size() / 2);
-    ++replacing_->entries;
+    if (budget.is_spent()) return env::Progress::more;
+    const Result<bool> is_complete = applier_.apply(held_.front(), world_.executor.jobs().slice(), budget);
+    if (!is_complete) return handler_.on_healing_failed(is_complete.error()), env::Progress::blocked;
+    if (!*is_complete) return env::Progress::more;
+    replacing_->transactions += applier_.transactions();
     replacing_->payload_bytes += held_.front().payload.size();
   }
   finish();
@@ -173,7 +171,7 @@ env::Progress Healing::catch_up(Budget& budget) {
 }
 
 void Healing::finish() {
-  const auto [file, entries, payload_bytes] = *std::exchange(replacing_, std::nullopt);
+  const auto [file, transactions, payload_bytes] = *std::exchange(replacing_, std::nullopt);
   held_bytes_ = 0;
   account();
   active_ = false;
@@ -183,9 +181,9 @@ void Healing::finish() {
   CONCLAVE_PROBE("replica.healed");
   log::info("replica", "healed: replaced the corrupt state of this replica with a copy from another replica",
             {{"index", to_string(file.meta.index)},
-             {"entries_behind_it", entries},
+             {"entries_behind_it", transactions},
              {"ms", (world_.clock.now() - began_).ms()}});
-  handler_.on_healed(file, entries, payload_bytes);
+  handler_.on_healed(file, transactions, payload_bytes);
 }
 
 void Healing::put_aside(const storage::SnapshotFile& file) {

@@ -17,8 +17,8 @@
 
 #include "env/world.h"
 #include "replica/digests/kept_state.h"
-#include "replica/log/committed_entry.h"
 #include "replica/log/driver.h"
+#include "replica/log/entry_applier.h"
 #include "replica/log/snapshot_keeper.h"
 #include "replica/log/snapshot_transfer.h"
 #include "replica/log/state_loader.h"
@@ -34,7 +34,7 @@ class HealingHandler {
   // Clients are not served from now on, and a mastership ends.
   virtual void on_healing_begins() = 0;
   // The state is that of `file`, with the transactions from there to what the driver has applied.
-  virtual void on_healed(const storage::SnapshotFile& file, uint64_t entries, uint64_t payload_bytes) = 0;
+  virtual void on_healed(const storage::SnapshotFile& file, uint64_t transactions, uint64_t payload_bytes) = 0;
   // No other replica helps, and a start would: the process must stop.
   virtual void on_healing_failed(const Error& error) = 0;
 };
@@ -108,7 +108,7 @@ class Healing {
   std::unique_ptr<KeptState> kept_;
   Index floor_;
   std::deque<consensus::Entry> held_;
-  EntryReader reader_;
+  EntryApplier applier_{service_};
   uint64_t held_bytes_ = 0;
   uint64_t held_bytes_max_ = 0;
   std::optional<storage::SnapshotFile> received_;  // and not loaded yet
@@ -120,7 +120,7 @@ class Healing {
   std::string kept_file_;
   struct Replacing {
     storage::SnapshotFile file;
-    uint64_t entries = 0;  // applied behind it
+    uint64_t transactions = 0;  // applied behind it
     uint64_t payload_bytes = 0;
   };
   std::optional<Replacing> replacing_;

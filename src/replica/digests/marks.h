@@ -25,6 +25,7 @@ class Marks {
   }
   void clear() { marks_.clear(); }
 
+  const std::vector<DigestMark>& stored() const { return marks_; }
   // By ascending index; the last one is `present`, which is all that replicas need while nothing is written.
   std::vector<DigestMark> with(DigestMark present) const {
     std::vector<DigestMark> all = marks_;

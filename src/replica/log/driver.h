@@ -28,6 +28,8 @@ class DriverHandler {
   virtual ~DriverHandler() = default;
   // Applies it, and takes the cost from the budget. Unless that is done, it gets the same entry again later.
   virtual env::Progress on_committed(const consensus::Entry& entry, Budget& budget) = 0;
+  // A part of the next entry is applied already.
+  virtual bool is_within_entry() const { return false; }
   // Applying had lagged, and has caught up.
   virtual void on_caught_up() {}
   virtual void on_reads_granted(const std::vector<consensus::ReadGrant>& reads) = 0;
@@ -73,6 +75,7 @@ class Driver final : public env::PeerReceiver {
   storage::Journal& journal() { return *journal_; }
   const storage::Journal& journal() const { return *journal_; }
   bool failed() const { return failed_; }
+  bool is_within_entry() const { return handler_.is_within_entry(); }
   bool may_learn() const { return handler_.may_learn(); }
   void log_begins() const { handler_.on_log_begins(); }
   // Begun and not durable yet.

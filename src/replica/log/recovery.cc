@@ -8,7 +8,7 @@
 #include "base/crypto/cell_uid.h"
 #include "base/log.h"
 #include "base/probe.h"
-#include "replica/log/committed_entry.h"
+#include "replica/log/entry_applier.h"
 #include "replica/members/members.h"
 
 namespace conclave::replica {
@@ -159,17 +159,19 @@ Result<ReplicaOnDisk> recover(const env::World& world, const Options& options) {
   };
   bool was_listed = recovered.identity.listed;
   std::optional<Error> unreadable;
+  EntryApplier applier(*recovered.service);
   const auto replay = [&](const consensus::Entry& entry) {
     if (options.consensus.witness || unreadable) return false;  // a witness's whole log stays in memory
-    const auto txn = transaction_of(entry);
-    if (!txn && !is_readable_without_transaction(entry)) return unreadable = written_by_newer_release(entry), false;
+    Budget all = Budget::unlimited();
+    if (auto applied = applier.apply(entry, all.left(), all); !applied) return unreadable = applied.error(), false;
     if (entry.kind == consensus::EntryKind::membership) {
       was_listed = was_listed || lists_this_disk();
       members.apply(entry);
       was_listed = was_listed || lists_this_disk();
     }
     if (options.engine_observer != nullptr) options.engine_observer->on_replayed(entry);
-    if (txn) recovered.service->apply(*txn);
+    recovered.service->discarded().free_some(all);
+    recovered.applied_transactions += applier.transactions();
     recovered.applied_bytes += entry.payload.size();
     recovered.log.snapshot_index = entry.index;
     recovered.log.snapshot_ballot = entry.ballot;

@@ -21,6 +21,7 @@ struct ReplicaOnDisk {
   consensus::Recovered log;  // to the engine, what was applied from the journal is part of the snapshot
   Index snapshot;            // the one on the disk: what is behind it, up to log.snapshot_index, was applied
   uint64_t applied_bytes = 0;
+  uint64_t applied_transactions = 0;
   uint64_t snapshot_state_bytes = 0;  // the memory of the state before the journal was replayed
   storage::Identity identity;
 };

@@ -22,6 +22,8 @@ constexpr Duration kIdleAfter = Duration::millis(100);
 constexpr int kShareWhenBusy = 20;
 constexpr int kShareForPeers = 2;     // when one waits for it
 constexpr uint64_t kLogForPeers = 4;  // times the log kept anyway, and as much as the state
+// While memory is short, the state can grow by no more than this fraction of a snapshot before that is complete.
+constexpr uint64_t kWrittenPerAppliedByte = 16;
 
 Index covered_by(Index snapshot, const Options& options) {
   return Index(snapshot.value - std::min(snapshot.value, options.entries_kept_in_memory));
@@ -50,6 +52,7 @@ struct SnapshotKeeper::Job {
   Pieces pieces;
   uint64_t reused = 0;      // of the written bytes, for pieces of the earlier file
   bool is_reusing = false;  // such a piece is being copied
+  uint64_t owed = 0;        // bytes that it has to write for what was applied while memory was short
   uint64_t slice = 0;       // written since the last pause
   Duration worked;          // for it
 };
@@ -65,21 +68,21 @@ SnapshotKeeper::SnapshotKeeper(env::World& world, const Options& options, state:
 
 SnapshotKeeper::~SnapshotKeeper() = default;
 
-void SnapshotKeeper::on_applied(Index index, size_t payload_bytes) {
-  ++entries_since_;
-  bytes_since_ += payload_bytes;
+void SnapshotKeeper::on_applied(Index index, size_t payload_bytes, size_t transactions) {
+  if (job_ && is_short_of_memory()) job_->owed += kWrittenPerAppliedByte * (payload_bytes + transactions * kNodeBytes);
+  on_replayed(transactions, payload_bytes);
   tail_.add(index, payload_bytes);
 }
 
-void SnapshotKeeper::on_replayed(uint64_t entries, uint64_t payload_bytes) {
-  entries_since_ += entries;
+void SnapshotKeeper::on_replayed(uint64_t transactions, uint64_t payload_bytes) {
+  transactions_since_ += transactions;
   bytes_since_ += payload_bytes;
 }
 
 bool SnapshotKeeper::due() const {
   if (abandoned_) return false;
   if (is_due_for_space_) return true;
-  if (entries_since_ < options_.snapshot_entries && bytes_since_ < options_.snapshot_bytes) return false;
+  if (transactions_since_ < options_.snapshot_entries && bytes_since_ < options_.snapshot_bytes) return false;
   // Replicas apply the same log: they take their turns, so that a cell is never slowed by all of them at once.
   const uint64_t turn = 8 + options_.consensus.self.value % 4;
   return log_since() * 100 * 8 >= state_bytes_ * options_.snapshot_share_percent * turn && !lags();
@@ -118,14 +121,14 @@ void SnapshotKeeper::begin_interval() {
   is_due_for_space_ = has_failed_ = false;
   began_at_ = world_.clock.now();
   appended_before_ = driver_.journal().usage().bytes_appended;
-  entries_since_ = 0;
+  transactions_since_ = 0;
   bytes_since_ = 0;
   state_bytes_ =
       service_.approximate_data_bytes() + service_.node_count() * kNodeBytes + service_.keyspace().memory_bytes();
 }
 
 uint64_t SnapshotKeeper::log_since() const {
-  return bytes_since_ + entries_since_ * LogTail::kEntryBytes;
+  return bytes_since_ + transactions_since_ * LogTail::kEntryBytes;
 }
 
 bool SnapshotKeeper::is_paid() const {
@@ -136,14 +139,25 @@ bool SnapshotKeeper::is_paid() const {
 bool SnapshotKeeper::is_urgent() const {
   const uint64_t held = service_.keyspace().bytes_held_by_snapshot();
   return budget_.is_tight || held_bytes() > held_bytes_max() / 2 ||
+         held > std::max<uint64_t>(held_bytes_max(), state_bytes_ / 64) ||
          (held > 0 && service_.memory_bytes() + 8 * held > options_.evaluator.state_limit());
+}
+
+bool SnapshotKeeper::is_short_of_memory() const {
+  const uint64_t held = service_.keyspace().bytes_held_by_snapshot();
+  return held > 0 && service_.memory_bytes() + held > options_.evaluator.state_limit();
+}
+
+// Applying waits for a few slices at a time. Writers are slowed by that, but do not wait for the whole snapshot.
+bool SnapshotKeeper::owes_progress() const {
+  return job_->owed > options_.snapshot_slice_bytes && is_short_of_memory();
 }
 
 void SnapshotKeeper::maintain() {
   give_back();
   if (job_ && job_->pause != 0 && (is_paid() || is_urgent())) step();
   if (!abandoned_) hand_out();
-  if (service_.is_applying()) return;
+  if (driver_.is_within_entry()) return;
   if (auto waiting = std::exchange(postponed_, std::nullopt)) {
     begin_now({});
     for (auto& done : *waiting) begin_now(std::move(done));
@@ -174,7 +188,7 @@ void SnapshotKeeper::begin_now(std::move_only_function<void()> done) {
   }
   if (abandoned_)
     return failed({ErrorKind::unavailable, "the state of this replica is being replaced with a snapshot from a peer"});
-  if (service_.is_applying()) {
+  if (driver_.is_within_entry()) {
     if (!postponed_) postponed_.emplace();
     if (done) postponed_->push_back(std::move(done));
     return;
@@ -216,6 +230,7 @@ void SnapshotKeeper::step() {
   const Instant began = world_.clock.now();
   const env::Activity activity(world_.executor, "writing a snapshot");
   Bytes chunk;
+  chunk.reserve(std::min<uint64_t>(options_.snapshot_slice_bytes, state_bytes_) / 4 * 5);
   const bool more = job_->cursor->next(options_.snapshot_slice_bytes, &chunk);
   const bool lasting = job_->cursor->part() == state::SnapshotPart::nodes;
   const uint64_t bytes = chunk.size();
@@ -279,6 +294,8 @@ void SnapshotKeeper::reuse(uint64_t piece, Instant began) {
 void SnapshotKeeper::written(uint64_t bytes, Duration worked) {
   job_->file_bytes = job_->writer->size();
   job_->written += bytes;
+  job_->owed -= std::min(job_->owed, bytes);
+  driver_.resume_applying();
   job_->slice += bytes;
   job_->worked = job_->worked + worked;
   if (job_->slice < options_.snapshot_slice_bytes) return step();
@@ -297,6 +314,7 @@ void SnapshotKeeper::written(uint64_t bytes, Duration worked) {
 
 void SnapshotKeeper::committed(Result<storage::SnapshotFile> file) {
   const std::unique_ptr<Job> job = std::move(job_);
+  driver_.resume_applying();
   if (!file && (job->base || job->is_reusing)) {
     log::warning("replica", "cannot reuse the previous snapshot: writing a full snapshot",
                  {{"reason", file.error().message}});
@@ -339,7 +357,9 @@ void SnapshotKeeper::failed(const Error& error) {
 }
 
 void SnapshotKeeper::take(std::move_only_function<void(Result<storage::SnapshotFile>)> done) {
-  wanted_.push_back({.at_least = driver_.applied(), .done = std::move(done)});
+  const Index begun =
+      driver_.is_within_entry() ? std::min(driver_.applied().next(), driver_.committed()) : driver_.applied();
+  wanted_.push_back({.at_least = begun, .done = std::move(done)});
 }
 
 void SnapshotKeeper::hand_out() {
@@ -368,7 +388,7 @@ void SnapshotKeeper::set_budget(const SnapshotBudget& budget) {
   const storage::JournalUsage journal = driver_.journal().usage();
   const bool may_help = budget.is_full && world_.clock.now() - began_at_ >= Duration::seconds(2);
   if ((was_full && !budget.is_full) || (may_help && budget.has_room)) retry_at_ = Instant{0};
-  const bool is_outdated = entries_since_ > 0 || has_failed_;
+  const bool is_outdated = transactions_since_ > 0 || has_failed_;
   is_due_for_space_ =
       is_outdated && (journal.bytes_appended - appended_before_ >= budget.log_bytes_max || journal.is_held || may_help);
   if (is_purging_) return;

@@ -46,16 +46,16 @@ class SnapshotKeeper {
   ~SnapshotKeeper();
 
   // After each applied entry.
-  void on_applied(Index index, size_t payload_bytes);
-  // Entries behind the newest snapshot that were applied before the replica began to serve, and are not in memory.
-  void on_replayed(uint64_t entries, uint64_t payload_bytes);
+  void on_applied(Index index, size_t payload_bytes, size_t transactions);
+  // Transactions behind the newest snapshot that were applied before the replica began to serve, and are not in memory.
+  void on_replayed(uint64_t transactions, uint64_t payload_bytes);
   // Starts a snapshot when one is due, and gives back memory. Call it at the end of a turn.
   void maintain();
   // More of the log is in memory than may be kept for a peer: the state would be no dearer. One that is getting the
   // state needs the log behind it, and the larger the state, the more of that there is by then.
   bool holds_too_much(bool for_snapshot) const;
   // The snapshot in progress holds so many old copies of what has changed that nothing more may be applied for now.
-  bool holds_up_applying() const { return job_ != nullptr && held_bytes() > held_bytes_max(); }
+  bool holds_up_applying() const { return job_ != nullptr && (held_bytes() > held_bytes_max() || owes_progress()); }
   // Updates the memory account. Call it regularly.
   void account();
   // Up to here the log need not be in memory, but for peers.
@@ -85,7 +85,7 @@ class SnapshotKeeper {
   TimeSummary times() const { return times_.summary(world_.clock.now()); }
   bool busy() const { return job_ != nullptr; }
   // Applied since the newest one was begun, if that is enough to take another one.
-  uint64_t entries_due() const { return due() ? entries_since_ : 0; }
+  uint64_t entries_due() const { return due() ? transactions_since_ : 0; }
   // The last attempt failed, and the next one has to wait.
   bool waits_after_failure() const { return world_.clock.now() < retry_at_; }
 
@@ -106,6 +106,8 @@ class SnapshotKeeper {
   uint64_t log_since() const;
   bool is_paid() const;
   bool is_urgent() const;
+  bool is_short_of_memory() const;
+  bool owes_progress() const;
   size_t held_bytes() const;
   size_t held_bytes_max() const {
     return std::max<size_t>(options_.log_bytes_in_memory / 4, options_.snapshot_slice_bytes * 8);
@@ -136,7 +138,7 @@ class SnapshotKeeper {
   Instant began_at_{0};           // of the last snapshot
   uint64_t appended_before_ = 0;  // to the journal, at that time
   uint64_t newest_state_bytes_ = 0;
-  uint64_t entries_since_ = 0;
+  uint64_t transactions_since_ = 0;
   uint64_t bytes_since_ = 0;
   uint64_t state_bytes_ = 0;  // about what it was when the newest one was begun
   // Holds all nodes but those that changed since, as the service knows. Nothing: the next snapshot writes all.
@@ -152,7 +154,7 @@ class SnapshotKeeper {
   bool abandoned_ = false;
   RecentTimes times_;  // of those taken
   std::vector<Wanted> wanted_;
-  // A snapshot is to begin when the transaction that is being applied in slices is complete; these wait for it.
+  // A snapshot is to begin when the entry that is being applied in slices is complete; these wait for it.
   std::optional<std::vector<std::move_only_function<void()>>> postponed_;
   env::Reservation log_memory_{world_.executor.memory(), env::Use::log};
   env::Reservation snapshot_memory_{world_.executor.memory(), env::Use::snapshots};

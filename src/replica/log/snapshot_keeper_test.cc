@@ -56,4 +56,31 @@ TEST(Cell, ASnapshotReusesTheKeysThatDidNotChangeUnlessTheirFileIsDamaged) {
   }
 }
 
+// The keys take 75 % of the limit, and are overwritten and compacted faster than a snapshot is written.
+TEST(SnapshotKeeper, WritersAreSlowedAndNotRefusedWhileASnapshotHoldsCompactedKeys) {
+  constexpr uint64_t kLimit = 1'700'000;
+  TestCell cell(1, 1, [](Options& options) {
+    options.evaluator.state_bytes_max = kLimit;
+    options.snapshot_entries = 1500;
+    options.snapshot_slice_bytes = 1000;
+  });
+  Replica& replica = cell.at(cell.wait_for_master());
+  const keys::Keyspace& keyspace = replica.state().keyspace();
+  const auto request = [](keys::Request::Body body) {
+    return state::Request{.body = state::KeysRequest{encode(keys::Request{keys::Caller::cell(), std::move(body)})}};
+  };
+  ASSERT_TRUE(cell.write(replica.id(), request(keys::AnnounceRequest{1, "http://a:1"})));
+  uint64_t peak = 0;
+  for (int n = 1; n <= 6000; ++n) {
+    const keys::PutRequest put{.key = std::to_string(1999 - n % 1000), .value = Bytes(1000, 'x')};
+    replica.submit(request(keys::TxnRequest{.success = {{put}}}), [](const Reply&) {});
+    if (n % 100 != 0) continue;
+    ASSERT_TRUE(cell.write(replica.id(), request(keys::CompactRequest{n + 1})));
+    ASSERT_EQ(keyspace.revision(), n + 1) << "a put was refused";
+    peak = std::max(peak, replica.state().memory_bytes() + keyspace.bytes_held_by_snapshot());
+  }
+  EXPECT_GT(peak, kLimit * 95 / 100);
+  EXPECT_LT(peak, kLimit * 110 / 100);
+}
+
 }  // namespace conclave::replica::snapshot_keeper_test

@@ -16,10 +16,10 @@ using wire::peer::Forward;
 using wire::peer::ForwardKind;
 
 namespace {
-// Bound on the payload of one Forward message.
-constexpr size_t kForwardBytesMax = 1 << 20;
+// A Forward message ends with the request that reaches this size, so that it stays in the processor's cache.
+constexpr size_t kForwardBytesMax = 64 << 10;
 // A longer request is refused here. The rest is for those that go with it.
-constexpr size_t kRequestBytesMax = wire::peer::kFrameBytesMax - 2 * kForwardBytesMax;
+constexpr size_t kRequestBytesMax = wire::peer::kFrameBytesMax - (2 << 20);
 }  // namespace
 
 Forwarder::Forwarder(ReplicaId self, uint64_t incarnation, ForwarderPorts& ports)
@@ -241,26 +241,27 @@ void Forwarder::send_from(uint64_t number, Instant now) {
                     .first_sequence = number - base_number_ + 1,
                     .answered_below = first_number_ - base_number_ + 1,
                     .items = {}};
-    for (size_t bytes = 0; number < end && bytes < kForwardBytesMax; ++number) {
+    std::vector<size_t> ends;  // of the bodies
+    for (bodies_.clear(); number < end && bodies_.size() + 16 * ends.size() < kForwardBytesMax; ++number) {
       const Pending* const pending = find(number);
       // What is done keeps its place, as a sync that nobody waits for: this master may not have taken it.
       ForwardKind kind = pending == nullptr ? ForwardKind::sync : pending->kind;
-      if (kind == ForwardKind::request) encode(pending->request, bodies_.begin());
-      const size_t size = bodies_.end();
-      if (size > kRequestBytesMax) {
+      const size_t start = bodies_.size();
+      if (kind == ForwardKind::request) encode(pending->request, &bodies_);
+      if (bodies_.size() - start > kRequestBytesMax) {
         too_long_.push_back(number);
         kind = ForwardKind::sync;
+        bodies_.resize(start);
       }
-      bytes += kind == ForwardKind::request ? size + 16 : 16;
+      ends.push_back(bodies_.size());
       forward.items.push_back({.kind = kind, .number = number, .body = {}});
     }
-    std::vector<Blob> parts;
-    bodies_.take(&parts);
-    for (size_t i = 0; i < parts.size(); ++i) {
-      if (forward.items[i].kind == ForwardKind::request) forward.items[i].body = std::move(parts[i]);
+    for (size_t i = 0, start = 0; i < ends.size(); start = ends[i++]) {
+      forward.items[i].body = BytesView(bodies_).substr(start, ends[i] - start);
     }
     ports_.forward(master_, std::move(forward));
   }
+  if (bodies_.capacity() > 4 * kForwardBytesMax) Bytes().swap(bodies_);
   next_unsent_ = end;
 }
 

@@ -23,7 +23,6 @@
 #include <variant>
 #include <vector>
 
-#include "base/codec/blob_batch.h"
 #include "replica/options.h"
 #include "replica/replica_port.h"
 #include "wire/peer/request_messages.h"
@@ -33,6 +32,7 @@ namespace conclave::replica {
 class ForwarderPorts {
  public:
   virtual ~ForwarderPorts() = default;
+  // The bodies are valid during the call.
   virtual void forward(ReplicaId master, wire::peer::Forward forward) = 0;
   // To our own proposer, which is active in the open epoch. A sync has an empty request.
   virtual void take_own(wire::peer::ForwardKind kind, uint64_t number, const state::Request& request) = 0;
@@ -128,7 +128,7 @@ class Forwarder {
   Epoch numbered_epoch_;            // the epoch that base_number_ belongs to
   uint64_t base_number_ = 1;        // sequence of number n in the open epoch: n - base_number_ + 1
   uint64_t next_unsent_ = 1;        // number
-  BlobBatch bodies_;                // of the message that is being made
+  Bytes bodies_;                    // of the message that is being made
   std::vector<uint64_t> too_long_;  // numbers of requests that no message holds
   uint64_t oldest_ = 1;             // first_number_ when last looked at
   Instant oldest_since_{0};         // when it became that, or was last sent

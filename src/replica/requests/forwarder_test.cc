@@ -214,7 +214,7 @@ TEST_F(ForwarderTest, F1_WhatIsDoneAmongWhatIsNotKeepsItsPlaceInTheNextStream) {
   ASSERT_EQ(sent.size(), 1u);
   ASSERT_EQ(sent[0].second.items.size(), 3u);
   for (const Forward::Item& item : sent[0].second.items) {
-    EXPECT_TRUE(item.kind == ForwardKind::sync || state::decode_request(item.body.view())) << item.number;
+    EXPECT_TRUE(item.kind == ForwardKind::sync || state::decode_request(item.body)) << item.number;
   }
   apply(Zxid(Epoch(3), 2), 1);
   forwarder.on_answers({Epoch(3), kIncarnation, {{2, {}, Zxid(), Index()}}});  // nobody waits for it

@@ -15,17 +15,16 @@
 #include <vector>
 
 #include "base/assert.h"
-#include "base/codec/blob_batch.h"
-#include "state/txn/transaction.h"
+#include "state/txn/batch.h"
 
 namespace conclave::replica {
 
 class Offers {
  public:
-  // Returns its size.
-  size_t add(const state::Transaction& fact) {
-    encode(fact, fresh_.begin());
-    const size_t bytes = fresh_.end();
+  // Up to `per_entry_max` facts share a log entry. Returns the size of this one.
+  size_t add(const state::Transaction& fact, size_t per_entry_max = 1) {
+    const size_t bytes = batch_.add(fact, per_entry_max, &fresh_entries_);
+    ++fresh_;
     bytes_in_flight_ += bytes;
     ++in_flight_;
     return bytes;
@@ -37,7 +36,7 @@ class Offers {
   }
   void clear() {
     ++lives_;
-    fresh_.clear();
+    gather();
     waiting_.clear();
     refused_ = false;
     in_flight_ = 0;
@@ -45,9 +44,14 @@ class Offers {
   }
 
   // Those of this turn wait behind the others now.
-  void gather() { fresh_.take(&waiting_); }
+  void gather() {
+    batch_.flush(&fresh_entries_);
+    std::ranges::move(fresh_entries_, std::back_inserter(waiting_));
+    fresh_entries_.clear();
+    fresh_ = 0;
+  }
   bool any_to_offer() const { return !waiting_.empty() && !refused_; }
-  // Offers the next batch, of at most `most` facts. `propose` takes it and tells whether the engine has it now.
+  // Offers at most `most` entries. `propose` takes them and tells whether the engine has them now.
   template <class Propose>
   void offer(size_t most, Propose propose) {
     const auto end = waiting_.begin() + static_cast<ptrdiff_t>(std::min(waiting_.size(), most));
@@ -64,7 +68,7 @@ class Offers {
   void try_again() { refused_ = false; }
 
   // Whether what is there should wait for what is under way.
-  bool gathers() const { return in_flight_ > fresh_.size() && !fresh_.empty() && bytes_in_flight_ < kGatheredBytesMax; }
+  bool gathers() const { return in_flight_ > fresh_ && fresh_ > 0 && bytes_in_flight_ < kGatheredBytesMax; }
   size_t in_flight() const { return in_flight_; }  // evaluated and not yet applied
   size_t bytes_in_flight() const { return bytes_in_flight_; }
 
@@ -72,7 +76,9 @@ class Offers {
   // With more than this under way, the next batch is large enough to go at once.
   static constexpr size_t kGatheredBytesMax = 256 << 10;
 
-  BlobBatch fresh_;            // evaluated in this turn
+  size_t fresh_ = 0;  // facts that were evaluated since gather(); the next two hold them
+  std::vector<Blob> fresh_entries_;
+  state::BatchWriter batch_;
   std::vector<Blob> waiting_;  // what is to be proposed before that
   bool refused_ = false;
   uint64_t lives_ = 0;  // cleared so often: what was offered before does not come back

@@ -63,14 +63,19 @@ void Proposer::end() {
   unfinished_.reset();
   holds_.clear();
   offers_.clear();
+  offers_wait_for_tick_ = false;
   confirmations_.clear();
   published_.clear();
 }
 
 void Proposer::take(ReplicaId from, const wire::peer::Forward& forward) {
   if (!active() || forward.epoch != epoch_) return;
+  for (const wire::peer::Forward::Item& item : forward.items) {
+    const BytesView request = state::keys_request_in(item.body);
+    if (!request.empty()) service_.keyspace().prefetch(keys::first_key_of_request(request));
+  }
   const auto answer_again = [this, from](Answers answers) { ports_.answer(from, std::move(answers)); };
-  for (TakenRequest& taken : streams_.take(from, forward, answer_again)) handle(std::move(taken));
+  streams_.take(from, forward, answer_again, [this](TakenRequest&& taken) { handle(std::move(taken)); });
 }
 
 void Proposer::take_own(ForwardKind kind, const state::RequestTag& tag, const state::Request& request) {
@@ -113,7 +118,7 @@ void Proposer::evaluate(const state::Request& request, const state::RequestTag& 
     if (held->is_unfinished) {
       CONCLAVE_PROBE("replica.evaluated-in-slices");
       unfinished_ = continues ? TakenRequest() : TakenRequest{.tag = tag, .request = request};  // See drain_backlog().
-      return;
+      return ports_.continue_later();
     }
     CONCLAVE_PROBE("replica.change-held");
     deadlines_.on_request(request);
@@ -129,7 +134,8 @@ void Proposer::evaluate(const state::Request& request, const state::RequestTag& 
     CONCLAVE_PROBE("replica.session-ends-in-parts");
     holds_.session_ends(request, tag, txn.zxid);
   }
-  ports_.spend(static_cast<int64_t>(offers_.add(txn)));  // about a nanosecond for each byte
+  const size_t per_entry_max = service_.data_format() >= DataFormat::v3 ? options_.transactions_per_entry_max : 1;
+  ports_.spend(static_cast<int64_t>(offers_.add(txn, per_entry_max)));  // about a nanosecond for each byte
   // Encoding it was enough for one turn, and writing and sending it take as long again.
   if (txn.facts.size() > kFactsOfferedAtOnce) offers_wait_for_tick_ = true;
   if (continues && !holds_.any_until_gone()) service_.discarded().take(std::get<state::Transaction>(evaluated).facts);
@@ -355,7 +361,8 @@ void Proposer::own_request_first(state::RequestBody body, SessionId session) {
 void Proposer::own_request(state::RequestBody body, SessionId session) {
   const state::Request request{.session = session, .identities = state::super_identities(), .body = std::move(body)};
   // These are frequent, and each would make an unfinished multi start over.
-  if (unfinished_ && (std::holds_alternative<state::ReapRequest>(request.body) ||
+  if (unfinished_ && (std::holds_alternative<state::KeysRequest>(request.body) ||
+                      std::holds_alternative<state::ReapRequest>(request.body) ||
                       std::holds_alternative<state::EndLockDelayRequest>(request.body))) {
     return backlog_.push_front({.request = request});
   }

@@ -49,6 +49,8 @@ class ProposerPorts {
   // How much evaluating this turn still allows, in nanoseconds. If that is nothing, Proposer::drain_backlog() is due.
   virtual int64_t time_left() { return INT64_MAX; }
   virtual void spend(int64_t /*nanoseconds*/) {}
+  // A request is unfinished, so Proposer::drain_backlog() is due even if there is time left.
+  virtual void continue_later() {}
 };
 
 struct ProposerFigures {

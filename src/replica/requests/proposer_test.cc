@@ -254,7 +254,7 @@ TEST_F(ProposerTest, OneTurnIsOneProposalAndOneBarrier) {
   lease_valid = false;
   proposals = 0;
   proposer.take(kPeer, from_peer(1, {create("/a"), create("/b"), create("/c")}));
-  Forward syncs{Epoch(2), kPeerIncarnation, 4, 1, {{ForwardKind::sync, 1, Blob()}, {ForwardKind::sync, 2, Blob()}}};
+  Forward syncs{Epoch(2), kPeerIncarnation, 4, 1, {{ForwardKind::sync, 1, ""}, {ForwardKind::sync, 2, ""}}};
   proposer.take(kPeer, syncs);
   proposer.flush();
   EXPECT_EQ(proposals, 1);
@@ -267,7 +267,7 @@ TEST_F(ProposerTest, OneTurnIsOneProposalAndOneBarrier) {
 TEST_F(ProposerTest, ARefusedBarrierIsAskedAgain) {
   begin();
   lease_valid = false;
-  Forward sync{Epoch(2), kPeerIncarnation, 1, 1, {{ForwardKind::sync, 1, Blob()}}};
+  Forward sync{Epoch(2), kPeerIncarnation, 1, 1, {{ForwardKind::sync, 1, ""}}};
   proposer.take(kPeer, sync);
   proposer.flush();
   proposer.on_read_refused(barriers[0]);
@@ -336,7 +336,7 @@ TEST_F(ProposerTest, B52_WhatIsUnderWayAtTheEndOfAnEpochIsNotLost) {
 
 TEST_F(ProposerTest, MalformedForwardsAreNotTaken) {
   begin();
-  Forward broken{Epoch(2), kPeerIncarnation, 1, 1, {{ForwardKind::request, 1, Blob("\xFF\xFF")}}};
+  Forward broken{Epoch(2), kPeerIncarnation, 1, 1, {{ForwardKind::request, 1, "\xFF\xFF"}}};
   proposer.take(kPeer, broken);
   proposer.take(kPeer, from_peer(1, {create("/a")}));  // the same sequence, whole this time
   settle();

@@ -47,7 +47,7 @@ void Requests::submit(state::Request request, Completion done) {
       done({.outcome = {.code = code, .ops = {}}, .zxid = zxid});
     });
   }
-  forwarder_.submit(std::move(request), std::move(done), world_.clock.now());
+  forwarder_.submit(std::move(request), std::move(done), flushed_at_);
   turns_.end_soon();
 }
 
@@ -153,7 +153,7 @@ bool Requests::may_checkpoint_leases() const {
 void Requests::on_applied(const state::Applied& applied, Index index, size_t txn_bytes) {
   if (leads()) {
     proposals_.add(txn_bytes);
-    if (roster_.has_left(applied.origin.replica)) answer_who_left(applied, index);
+    if (roster_.has_left(applied.origin.replica)) answer_who_left(applied, driver_.applied());
   }
   proposer_.on_applied(applied, txn_bytes);
   complete(applied, index);
@@ -197,7 +197,8 @@ void Requests::on_tick() {
 void Requests::flush() {
   const env::Activity activity(world_.executor, "evaluating requests");
   if (leads() && members_to_publish_) publish_members();
-  forwarder_.flush(service_.last_zxid(), driver_.applied(), world_.clock.now());
+  flushed_at_ = world_.clock.now();
+  forwarder_.flush(service_.last_zxid(), driver_.applied(), flushed_at_);
   propose_gathered();
 }
 

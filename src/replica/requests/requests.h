@@ -53,12 +53,13 @@ class Requests final : public env::PeerReceiver, private ProposerPorts, private 
   // As Proposer::change_cell. REQUIRES: leads().
   void change_cell(const state::CellChange& change);
 
-  // `txn_bytes`: of the transaction, as the log has it.
+  bool needs_outcome(const state::RequestTag& origin) const {
+    return origin.replica == self_ || (leads() && roster_.has_left(origin.replica));
+  }
+  // `index` is the last entry that is wholly applied. `txn_bytes`: of the transaction, as the log has it.
   void on_applied(const state::Applied& applied, Index index, size_t txn_bytes);
   // Completes the request of a transaction, if it is ours.
-  void complete(const state::Applied& applied, Index index) {
-    forwarder_.on_applied(applied, index, world_.clock.now());
-  }
+  void complete(const state::Applied& applied, Index index) { forwarder_.on_applied(applied, index, flushed_at_); }
   // An entry with members was applied; `changed`: they count now.
   void on_members(bool changed);
   void on_state_replaced() { forwarder_.on_state_replaced(service_.last_zxid(), world_.clock.now()); }
@@ -97,6 +98,7 @@ class Requests final : public env::PeerReceiver, private ProposerPorts, private 
     if (left <= 0) evaluating_.wake();
     return left;
   }
+  void continue_later() override { evaluating_.wake(); }
   void spend(int64_t nanoseconds) override {
     jobs_.charge(env::Lane::evaluating, nanoseconds);
     time_left();
@@ -128,6 +130,7 @@ class Requests final : public env::PeerReceiver, private ProposerPorts, private 
   Proposer proposer_;
   Forwarder forwarder_;
   const Duration forward_retry_;
+  Instant flushed_at_ = world_.clock.now();  // It is at most a tick old, which is exact enough for retries.
   MessageSizes proposals_;
   bool members_to_publish_ = false;
   env::TimerId gathering_ = 0;

@@ -1,6 +1,7 @@
 #include "replica/requests/streams.h"
 
 #include <algorithm>
+#include <span>
 #include <utility>
 
 #include "base/log.h"
@@ -38,51 +39,37 @@ Streams::Origin* Streams::find(const state::RequestTag& tag) {
   return origin != origins_.end() && origin->second.incarnation == tag.incarnation ? &origin->second : nullptr;
 }
 
-std::vector<TakenRequest> Streams::take(ReplicaId from, const wire::peer::Forward& forward,
-                                        const Answer& answer_again) {
+void Streams::take(ReplicaId from, const wire::peer::Forward& forward, const Answer& answer_again,
+                   const Handle& handle) {
   Origin* const origin = stream_of(from, forward.incarnation);
-  if (origin == nullptr) return {};
+  if (origin == nullptr || forward.first_sequence > origin->next_sequence) return;  // After a gap, it will go back.
   if (!CONCLAVE_PLANT(answers_kept_for_ever)) {
     origin->answers.erase(origin->answers.begin(), origin->answers.lower_bound(forward.answered_below));
   }
 
-  std::vector<TakenRequest> taken;
-  taken.reserve(forward.items.size());
+  const size_t repeated = std::min<uint64_t>(origin->next_sequence - forward.first_sequence, forward.items.size());
   Answers again{.epoch = forward.epoch, .incarnation = forward.incarnation, .items = {}};
   size_t again_bytes = 0;
-  uint64_t sequence = forward.first_sequence;
-  for (const wire::peer::Forward::Item& forwarded : forward.items) {
-    if (sequence > origin->next_sequence) break;  // a gap: the origin will go back
-    if (sequence < origin->next_sequence) {
-      if (const auto known = origin->answers.find(sequence); known != origin->answers.end()) {
-        again.items.push_back(known->second);
-        again_bytes += known->second.outcome.size();
-        if (again_bytes > kAnswersBytesMax) {
-          again_bytes = 0;
-          answer_again({again.epoch, again.incarnation, std::exchange(again.items, {})});
-        }
-      }
-      ++sequence;
-      continue;
-    }
-    if (forwarded.kind == ForwardKind::request) {
-      auto request = state::decode_request(forwarded.body.view());
-      if (!request) {
-        log::warning("replica", "ignoring a malformed request forwarded by a peer",
-                     {{"peer", name_of(from)}, {"reason", request.error().message}});
-        break;
-      }
-      taken.emplace_back().request = std::move(*request);
-    } else {
-      taken.emplace_back();
-    }
-    taken.back().kind = forwarded.kind;
-    taken.back().tag = {.replica = from, .incarnation = forward.incarnation, .number = forwarded.number};
-    origin->sequence_of[forwarded.number] = sequence;
-    origin->next_sequence = ++sequence;
+  auto known = origin->answers.lower_bound(forward.first_sequence);
+  for (; known != origin->answers.end() && known->first < forward.first_sequence + repeated; ++known) {
+    again.items.push_back(known->second);
+    if (again_bytes += known->second.outcome.size(); again_bytes <= kAnswersBytesMax) continue;
+    again_bytes = 0;
+    answer_again({again.epoch, again.incarnation, std::exchange(again.items, {})});
   }
   if (!again.items.empty()) answer_again(std::move(again));
-  return taken;
+
+  for (const wire::peer::Forward::Item& forwarded : std::span(forward.items).subspan(repeated)) {
+    auto request = forwarded.kind == ForwardKind::request ? state::decode_request(forwarded.body) : state::Request();
+    if (!request) {
+      return log::warning("replica", "ignoring a malformed request forwarded by a peer",
+                          {{"peer", name_of(from)}, {"reason", request.error().message}});
+    }
+    origin->sequence_of.insert_or_assign(origin->sequence_of.end(), forwarded.number, origin->next_sequence++);
+    handle({.kind = forwarded.kind,
+            .tag = {.replica = from, .incarnation = forward.incarnation, .number = forwarded.number},
+            .request = *std::move(request)});
+  }
 }
 
 bool Streams::answered(const state::RequestTag& tag, const Answers::Item& answer) {

@@ -10,6 +10,7 @@
 #include <map>
 #include <vector>
 
+#include "absl/container/btree_map.h"
 #include "base/ids.h"
 #include "replica/requests/taken_request.h"
 #include "wire/peer/request_messages.h"
@@ -19,11 +20,13 @@ namespace conclave::replica {
 class Streams {
  public:
   using Answer = std::function<void(wire::peer::Answers)>;
+  using Handle = std::function<void(TakenRequest&&)>;
 
   void clear() { origins_.clear(); }
 
-  // What is new in the message, in order. `answer_again` gets the answers to what was taken before.
-  std::vector<TakenRequest> take(ReplicaId from, const wire::peer::Forward& forward, const Answer& answer_again);
+  // `handle` gets the new requests of the message, in order, and must not clear the streams. `answer_again` first gets
+  // the answers to what was taken before.
+  void take(ReplicaId from, const wire::peer::Forward& forward, const Answer& answer_again, const Handle& handle);
   // The answer is kept until its origin says that it has it. False: that process is gone, and needs none.
   bool answered(const state::RequestTag& tag, const wire::peer::Answers::Item& answer);
   // Its outcome is in the log, where the origin finds it.
@@ -38,7 +41,7 @@ class Streams {
     std::vector<uint64_t> former;  // incarnations whose stream has ended
     uint64_t next_sequence = 1;
     std::map<uint64_t, wire::peer::Answers::Item> answers;  // by sequence, until the origin has them
-    std::map<uint64_t, uint64_t> sequence_of;               // of answers still awaited: number to sequence
+    absl::btree_map<uint64_t, uint64_t> sequence_of;        // of answers still awaited: number to sequence
   };
 
   // The stream that `incarnation` of `from` is in; null when that one has ended.

@@ -27,7 +27,10 @@ using Replies = std::vector<std::pair<std::string, state::Code>>;
 
 class ForwarderTest : public testing::Test, public ForwarderPorts {
  protected:
-  void forward(ReplicaId master, Forward forward) override { sent.emplace_back(master, std::move(forward)); }
+  void forward(ReplicaId master, Forward forward) override {
+    for (Forward::Item& item : forward.items) item.body = bodies.emplace_back(item.body);
+    sent.emplace_back(master, std::move(forward));
+  }
   void take_own(ForwardKind, uint64_t number, const state::Request&) override { own.push_back(number); }
 
   // Submits a request and records its reply under `name`.
@@ -57,6 +60,7 @@ class ForwarderTest : public testing::Test, public ForwarderPorts {
   uint64_t index = 0;
   Forwarder forwarder{kSelf, kIncarnation, *this};
   std::vector<std::pair<ReplicaId, Forward>> sent;
+  std::deque<Bytes> bodies;  // of the requests in those
   std::vector<uint64_t> own;
   std::vector<std::pair<std::string, state::Code>> replies;
 };

@@ -82,9 +82,9 @@ class ProposerTest : public testing::Test, public ProposerPorts {
   Forward from_peer(uint64_t first_sequence, std::vector<state::Request> requests, uint32_t epoch = 2) {
     Forward forward{Epoch(epoch), kPeerIncarnation, first_sequence, 1, {}};
     for (uint64_t number = first_sequence + 1000; const state::Request& request : requests) {
-      Bytes body;
+      Bytes& body = bodies.emplace_back();
       encode(request, &body);
-      forward.items.push_back({ForwardKind::request, number++, Blob(std::move(body))});
+      forward.items.push_back({ForwardKind::request, number++, body});
     }
     return forward;
   }
@@ -99,6 +99,7 @@ class ProposerTest : public testing::Test, public ProposerPorts {
   state::Service service;
   Deadlines deadlines{clock, options, service};
   Proposer proposer{clock, options, service, deadlines, *this};
+  std::deque<Bytes> bodies;  // of forwarded requests
   std::vector<Blob> log;
   size_t applied = 0;
   std::vector<state::Applied> results;

@@ -30,13 +30,13 @@ void Points::add() {
   if (points_.size() == kMax) points_.pop_front();
   points_.push_back({.n = number_(),
                      .at_ms = clock_.wall_ms(),
-                     .writes_s = rate(self.applied, applied_),
+                     .writes_s = rate(figures.replica.zxid.counter(), writes_),
                      .reads_s = rate(self.reads, reads_),
                      .write = self.write,
                      .sync = self.sync,
                      .replicas = parts_of(figures, role_())});
   before_ = now;
-  applied_ = self.applied;
+  writes_ = figures.replica.zxid.counter();
   reads_ = self.reads;
 }
 

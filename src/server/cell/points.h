@@ -52,7 +52,7 @@ class Points {
   std::deque<Point> points_;
   // When the last point was made.
   Instant before_;
-  uint64_t applied_ = 0, reads_ = 0;
+  uint64_t writes_ = 0, reads_ = 0;
   env::TimerId timer_ = 0;
 };
 

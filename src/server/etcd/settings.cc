@@ -42,7 +42,7 @@ std::vector<settings::Setting> etcd_section(EtcdSettings& s, replica::Options& r
       {"etcd.tls", "", &s.tls, "", "Accept only TLS connections, using the certificate in section `tls`."},
       {"etcd.certificate_users", "", &s.options.certificate_users, "",
        "Log a client without a token in as the etcd user that the common name (CN) of its certificate names. This does "
-       "not apply to clients of `conclave etcd grpc` or of a proxy."},
+       "not apply to clients of `conclave etcd grpc` or of a proxy that sends a PROXY protocol header."},
       {"etcd.keep_alive_needs_login", "", &s.options.keep_alive_needs_login, "",
        "Refuse lease keep-alives without a valid login while authentication is enabled. Clients must then log in again "
        "after a refused keep-alive, which Patroni 4.0.7 and earlier do not do."},

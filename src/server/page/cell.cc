@@ -226,7 +226,8 @@ CellPage::Look CellPage::look() {
   look.cell = findings_.look(look.figures.status);
   look.self = view_of(look.figures, past_.role());
   std::erase_if(heard_, [&](const auto& heard) { return now - heard.second.at > kFresh; });
-  look.writes_s = writes_.update(now, look.self.applied);
+  look.writes_s = writes_.update(now, look.figures.replica.zxid.counter());
+  look.entries_s = entries_.update(now, look.self.applied);
   look.reads_s = reads_[look.figures.replica.self].update(now, look.self.reads);
   for (const auto& [id, heard] : heard_) {
     look.others[id] = {.view = heard.view, .age = now - heard.at};
@@ -294,6 +295,7 @@ OrderedJson CellPage::cell_json(const Look& look) {
       {"replicas", std::move(replicas)},
       {"figures",
        {{"writes_s", look.writes_s},
+        {"entries_s", look.entries_s},
         {"reads_s", look.reads_s},
         {"nodes", look.figures.nodes},
         {"tree_bytes", look.figures.of_part("tree_bytes")},

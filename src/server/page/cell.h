@@ -56,7 +56,7 @@ class CellPage {
     std::map<ReplicaId, Told> others;  // that have answered of late
     std::optional<size_t> locks_held, machines;
     int32_t transactions = 0;  // that have a record
-    double writes_s = 0, reads_s = 0;
+    double writes_s = 0, entries_s = 0, reads_s = 0;
     state::CellRecord record;
     std::string repair;
     std::vector<Stall> stalls;  // the latest
@@ -106,7 +106,7 @@ class CellPage {
   Follow follow_;
   Points points_;
   std::map<ReplicaId, Heard> heard_;
-  Rate writes_;
+  Rate writes_, entries_;
   std::map<ReplicaId, Rate> reads_;
   OnDemand<Look> looks_;
   OnDemand<History> histories_;

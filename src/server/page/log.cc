@@ -6,6 +6,7 @@
 
 #include "base/codec/text.h"
 #include "server/page/clients.h"
+#include "state/txn/batch.h"
 #include "state/txn/text.h"
 
 namespace conclave::server {
@@ -13,7 +14,7 @@ namespace {
 
 using Json = nlohmann::json;
 
-constexpr size_t kEntriesAtOnce = 200;
+constexpr size_t kRowsAtOnce = 200;
 
 struct LogRow {
   uint64_t index = 0;
@@ -29,20 +30,31 @@ struct LogRows {
 };
 
 // On the thread of HTTP, since a long transaction takes milliseconds to describe.
-LogRow row_of(const consensus::Entry& entry) {
+void add_rows(const consensus::Entry& entry, std::vector<LogRow>* rows) {
   LogRow row;
   row.index = entry.index.value;
   row.ballot = to_string(entry.ballot);
   row.text = entry.kind == consensus::EntryKind::membership ? "membership change" : "no-op";
-  if (entry.kind != consensus::EntryKind::transaction) return row;
-  const auto txn = state::decode_transaction(entry.payload.view());
-  if (!txn) return row;
-  row.zxid = fmt::format("{:#x}", txn->zxid.value);
-  row.at = txn->time_ms;
-  row.text = state::facts_text(*txn);
-  row.subjects = subjects_of(*txn);
-  row.session = txn->session;
-  return row;
+  if (entry.kind != consensus::EntryKind::transaction) return rows->push_back(std::move(row));
+  const auto transactions = state::decode_transactions(entry.payload.view());
+  if (!transactions) return rows->push_back(std::move(row));
+  for (const state::Transaction& txn : *transactions) {
+    row.zxid = fmt::format("{:#x}", txn.zxid.value);
+    row.at = txn.time_ms;
+    row.text = state::facts_text(txn);
+    row.subjects = subjects_of(txn);
+    row.session = txn.session;
+    rows->push_back(row);
+  }
+}
+
+// Passes whole entries, because a reader continues after an index.
+template <class Iterator>
+Iterator after_enough_rows(Iterator entry, const Iterator& end) {
+  for (size_t rows = 0; entry != end && rows < kRowsAtOnce; ++entry) {
+    rows += entry->kind == consensus::EntryKind::transaction ? state::count_transactions(entry->payload.view()) : 1;
+  }
+  return entry;
 }
 
 bool finish_rows(const Clients& clients, const Permissions& permissions, LogRows& all, Budget& budget) {
@@ -66,14 +78,13 @@ HttpAnswer log(PageClient& page, const Question& question, const RecentLog& rece
   using Entries = std::vector<consensus::Entry>;
   const auto chosen = page.ask<Entries>(question, [&recent, after](const auto&, const auto& answer) {
     const auto& entries = recent.entries();
-    const size_t before_last = entries.size() - std::min(entries.size(), kEntriesAtOnce);
-    const auto first = after ? std::ranges::upper_bound(entries, Index(*after), {}, &consensus::Entry::index)
-                             : entries.begin() + static_cast<std::ptrdiff_t>(before_last);
-    answer(Entries(first, first + std::min<std::ptrdiff_t>(entries.end() - first, kEntriesAtOnce)));
+    if (!after) return answer(Entries(after_enough_rows(entries.rbegin(), entries.rend()).base(), entries.end()));
+    const auto first = std::ranges::upper_bound(entries, Index(*after), {}, &consensus::Entry::index);
+    answer(Entries(first, after_enough_rows(first, entries.end())));
   });
   if (!chosen) return chosen.error();
   LogRows described;
-  for (const consensus::Entry& entry : *chosen) described.rows.push_back(row_of(entry));
+  for (const consensus::Entry& entry : *chosen) add_rows(entry, &described.rows);
   const auto rows = page.ask_in_slices(
       question, std::move(described), [&page, &locks](const auto& asker, LogRows& all, Budget& budget) {
         return finish_rows(Clients(page, locks, asker), page.permissions(asker.who), all, budget);

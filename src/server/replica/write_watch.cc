@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <variant>
 
+#include "state/txn/batch.h"
 #include "state/txn/text.h"
 #include "state/txn/transaction.h"
 
@@ -44,7 +45,7 @@ void WriteWatch::note_request(uint64_t number) {
 
 void WriteWatch::take(const consensus::Entry& entry) {
   if (entry.kind != consensus::EntryKind::transaction) return;
-  const auto txn = state::decode_transaction(entry.payload.view());
+  const auto txn = state::decode_transaction(state::BatchReader(entry.payload.view()).next());
   if (!txn) return;
   picks_ = false;
   picked_ = PickedWrite{.marks = entries_.back(),

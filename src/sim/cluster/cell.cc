@@ -198,7 +198,9 @@ replica::Options Cell::options_of(ReplicaId id) const {
                      .age_min = plan_.history_age_min,
                      .bytes_max = static_cast<uint64_t>(plan_.history_bytes)};
   options.lease_checkpoint_interval = plan_.lease_checkpoints;
-  options.finalizes_new_cell = plan_.lease_checkpoints > Duration{0} || plan_.repair_after > Duration{0};
+  options.transactions_per_entry_max = static_cast<size_t>(plan_.transactions_per_entry_max);
+  options.finalizes_new_cell =
+      plan_.transactions_per_entry_max > 1 || plan_.lease_checkpoints > Duration{0} || plan_.repair_after > Duration{0};
   if (!plan_.health_checks) options.disk_check_interval = Duration{0};
   options.digests.patience = Duration::seconds(10);
   options.digests.heals_window = Duration::seconds(20);

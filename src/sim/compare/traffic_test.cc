@@ -14,7 +14,7 @@ constexpr ReplicaId kOne{1}, kTwo{2};
 
 TEST(Traffic, IsCountedByKindAndBySideOfTheLine) {
   TrafficMeter meter(consensus::EngineKind::paxos);
-  const Bytes forward = wire::peer::encode(wire::peer::Forward{.items = {{.number = 1, .body = Blob("request")}}});
+  const Bytes forward = wire::peer::encode(wire::peer::Forward{.items = {{.number = 1, .body = "request"}}});
   const Bytes touches = wire::peer::encode(wire::peer::Touches{.number = 1, .sessions = {SessionId(7)}});
   const Bytes heard = wire::peer::encode(wire::peer::TouchesHeard{.number = 1});
   meter.sent(kTwo, kOne, forward);

@@ -5,6 +5,7 @@
 
 #include "base/printing/printable.h"
 #include "consensus/api/membership.h"
+#include "state/txn/batch.h"
 #include "state/txn/text.h"
 
 namespace conclave::sim {
@@ -70,8 +71,9 @@ std::string entry_text(const consensus::Entry& entry) {
     for (const ReplicaId id : decoded->membership.voters()) text += " " + to_string(id);
     return text;
   }
-  const auto transaction = state::decode_transaction(entry.payload.view());
-  return shortened(transaction ? state::facts_text(*transaction) : printable(entry.payload.view()), kEntryMax);
+  const auto all = state::decode_transactions(entry.payload.view());
+  if (!all) return shortened(printable(entry.payload.view()), kEntryMax);
+  return shortened(state::facts_text(all->front()) + (all->size() > 1 ? " and more" : ""), kEntryMax);
 }
 
 std::string_view field(std::string_view text, std::string_view name) {

@@ -18,7 +18,7 @@ void Applier::run() {
   } else {
     if (Budget all = Budget::unlimited(); state_.keyspace.can_sweep() && !state_.keys_verdict)
       make_room(state_, 0, all);
-    applied_.outcome.ops.reserve(txn_.facts.size());
+    if (has_outcomes_) applied_.outcome.ops.reserve(txn_.facts.size());
     for (const FactBody& fact : txn_.facts) std::visit([&](const auto& f) { apply(f); }, fact);
   }
   if (txn_.call.number != 0 && state_.sessions.find(txn_.session) != nullptr) {  // not the fact that closed it
@@ -73,11 +73,12 @@ void Applier::finish_multi() {
   partial->earlier.discard(state_.garbage);
 }
 
-OpOutcome& Applier::outcome(OpKind kind, std::string_view path) {
+void Applier::outcome(OpKind kind, std::string_view path, const Node* with_stat) {
+  if (!has_outcomes_ && kind != OpKind::set_acl) return;
   OpOutcome& out = applied_.outcome.ops.emplace_back();
   out.kind = kind;
   out.path = path;
-  return out;
+  if (with_stat != nullptr) out.stat = state_.stat_of(*with_stat);
 }
 
 void Applier::event(NodeEventKind kind, std::string_view path, const Node& node) {
@@ -124,7 +125,7 @@ void Applier::apply(const CreateTxn& fact) {
   state_.enter(*node, path_hash(fact.path));
   state_.list(*node, fact.path);
 
-  outcome(OpKind::create, fact.path).stat = state_.stat_of(*node);
+  outcome(OpKind::create, fact.path, node);
   if (const auto subtree = quota_stat_subtree(fact.path)) count_subtree(*subtree);
   charge_quota(fact.path, static_cast<int64_t>(fact.data.size()), 1);
   event(NodeEventKind::created, fact.path, *node);
@@ -182,7 +183,7 @@ void Applier::apply(const SetDataTxn& fact) {
   node->version = fact.version;
   state_.enter_own(*node, hash);
 
-  outcome(OpKind::set_data, fact.path).stat = state_.stat_of(*node);
+  outcome(OpKind::set_data, fact.path, node);
   charge_quota(fact.path, grown, 0);
   event(NodeEventKind::data_changed, fact.path, *node);
 }
@@ -198,7 +199,7 @@ void Applier::apply(const SetAclTxn& fact) {
   state_.release_acl(old);
   node->aversion = fact.aversion;
   state_.enter_own(*node, hash);
-  outcome(OpKind::set_acl, fact.path).stat = state_.stat_of(*node);
+  outcome(OpKind::set_acl, fact.path, node);
 }
 
 void Applier::apply(const CheckTxn& fact) {
@@ -284,7 +285,7 @@ bool Applier::prepare(ServiceState& state, const KeysTxn& fact, Budget& budget) 
 
 void Applier::apply(const KeysTxn& fact) {
   if (Budget all = Budget::unlimited(); !state_.keys_verdict) prepare(state_, fact, all);
-  outcome(OpKind::keys, encode(*state_.keys_verdict));
+  if (has_outcomes_) outcome(OpKind::keys, encode(*state_.keys_verdict));
   state_.keys_verdict.reset();
   if (const auto end = keys::lease_end_of(fact.encoded)) applied_.ended_lease = end->lease;
 }
@@ -297,7 +298,7 @@ void Applier::release_lock(std::string_view path, LockHolder holder) {
 }
 
 void Applier::charge_quota(std::string_view path, int64_t bytes, int64_t nodes) {
-  state_.meter.charge(path, SubtreeMeter::bytes_of(path, bytes, nodes));
+  state_.meter.charge(path, SubtreeMeter::bytes_of(path, bytes, nodes), txn_.zxid);
   const auto subtree = state_.quotas.covering(path);
   if (!subtree) return;
   const std::string stat_path = quota_stat_path(*subtree);

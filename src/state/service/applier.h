@@ -11,8 +11,11 @@ namespace conclave::state {
 
 class Applier {
  public:
-  Applier(ServiceState& state, const Transaction& txn, Applied* applied)
-      : state_(state), txn_(txn), applied_(*applied) {}
+  Applier(ServiceState& state, const Transaction& txn, Applied* applied, Outcomes outcomes = Outcomes::all)
+      : state_(state),
+        txn_(txn),
+        applied_(*applied),
+        has_outcomes_(outcomes == Outcomes::all || txn.call.number != 0) {}
 
   void run();
   // Frees compacted keys, so that the state does not grow while some are left: the master has admitted a transaction by
@@ -44,7 +47,7 @@ class Applier {
 
   void remove(const DeleteTxn& fact);
   void release_lock(std::string_view path, LockHolder holder);
-  OpOutcome& outcome(OpKind kind, std::string_view path);
+  void outcome(OpKind kind, std::string_view path, const Node* with_stat = nullptr);
   void event(NodeEventKind kind, std::string_view path, const Node& node);
   // Keeps the figures of the quota that covers `path` (DataTree.updateQuotaStat).
   void charge_quota(std::string_view path, int64_t bytes, int64_t nodes);
@@ -54,6 +57,7 @@ class Applier {
   ServiceState& state_;
   const Transaction& txn_;
   Applied& applied_;
+  const bool has_outcomes_;
 };
 
 }  // namespace conclave::state

@@ -40,14 +40,14 @@ Service::~Service() {
   if (impl_->state.cursor != nullptr) impl_->state.cursor->detach();
 }
 
-Applied Service::apply(const Transaction& txn) {
+Applied Service::apply(const Transaction& txn, Outcomes outcomes) {
   ServiceState& state = impl_->state;
   Applied applied{.zxid = txn.zxid, .session = txn.session, .origin = txn.origin};
   if (!is_next(state.last_zxid, txn.zxid)) {
     applied.skipped = true;
     return applied;
   }
-  Applier(state, txn, &applied).run();
+  Applier(state, txn, &applied, outcomes).run();
   state.last_zxid = txn.zxid;
   if (txn.time_ms < state.last_time_ms) state.turned_back_ms = txn.time_ms;
   state.last_time_ms = txn.time_ms;
@@ -105,7 +105,8 @@ bool Service::defragment(DefragmentPosition* at, Budget& budget) {
 
 uint64_t Service::snapshot_memory_bytes() const {
   const ServiceState& state = impl_->state;
-  return state.changes.memory_bytes() + (state.cursor == nullptr ? 0 : 2 * state.cursor->held_bytes());
+  return state.changes.memory_bytes() + state.keyspace.bytes_held_by_snapshot() +
+         (state.cursor == nullptr ? 0 : 2 * state.cursor->held_bytes());
 }
 
 Zxid Service::last_zxid() const {

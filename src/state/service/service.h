@@ -59,6 +59,10 @@ struct SessionEnd {
   ReplicaId owner;  // where its client was connected last; 0: it ended in parts
 };
 
+// Only the client's replica needs the outcome of each operation. The essential ones are those of numbered calls, which
+// the state keeps, and those of ACL changes, which have no event.
+enum class Outcomes : uint8_t { all, essential };
+
 struct Applied {
   bool skipped = false;  // by the primary-order rule (S2): nothing changed
   Zxid zxid;
@@ -130,7 +134,7 @@ class Service {
   Service& operator=(const Service&) = delete;
 
   // Applies a transaction of the log. Never fails: a fact that does not fit the state is a broken invariant (asserts).
-  Applied apply(const Transaction& txn);
+  Applied apply(const Transaction& txn, Outcomes outcomes = Outcomes::all);
   // Does as much of the work of apply() as the budget allows, and takes the cost of the rest from it. True: apply()
   // must follow at once. False: call it again with the same transaction, whose facts must stay at their address. Until
   // then readers see the state before that, and no snapshot may begin.

@@ -395,6 +395,12 @@ void encode(const Request& request, Bytes* out) {
   std::visit(Writer{encoder}, request.body);
 }
 
+BytesView keys_request_in(BytesView request) {
+  Decoder in(request);
+  const bool is_plain = in.u8() == codec::kVersion && codec::get_session(in) == SessionId() && in.varint() == 0;
+  return is_plain && static_cast<codec::Tag>(in.u8()) == codec::Tag::keys ? in.bytes() : BytesView();
+}
+
 Result<Request> decode_request(BytesView in) {
   Decoder decoder(in);
   const uint8_t version = decoder.u8();

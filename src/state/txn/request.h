@@ -219,5 +219,7 @@ bool decides(const Request& request);
 
 void encode(const Request& request, Bytes* out);
 Result<Request> decode_request(BytesView in);
+// Returns the bytes of a KeysRequest from a client, or none for any other request, without decoding it.
+BytesView keys_request_in(BytesView request);
 
 }  // namespace conclave::state

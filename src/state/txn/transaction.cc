@@ -320,6 +320,12 @@ Result<Transaction> decode_transaction(BytesView in) {
   return txn;
 }
 
+BytesView keys_fact_in(BytesView transaction) {
+  Decoder in(transaction);
+  Transaction head;
+  return get_head(in, head) && static_cast<Tag>(in.u8()) == Tag::keys ? in.bytes() : BytesView();
+}
+
 bool TransactionReader::read(Budget& budget) {
   if (!result_) return true;
   if (!facts_left_) {

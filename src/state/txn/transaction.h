@@ -121,6 +121,9 @@ void encode(const Transaction& txn, Bytes* out);
 // Points into `in`.
 Result<Transaction> decode_transaction(BytesView in);
 
+// Returns the bytes of a KeysTxn, or none for any other transaction, without decoding it.
+BytesView keys_fact_in(BytesView transaction);
+
 // decode_transaction() in slices.
 class TransactionReader {
  public:

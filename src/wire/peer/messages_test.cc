@@ -60,8 +60,7 @@ std::vector<Sample> samples() {
   return {
       {reread_engine, encode_engine_message(engine),
        "02000706686561646572020382020201077061796c6f616480808080802001ff0000"},
-      {kRequests,
-       encode(Forward{Epoch(5), 99, 1, 1, {{ForwardKind::request, 12, Blob("r")}, {ForwardKind::sync, 13, Blob()}}}),
+      {kRequests, encode(Forward{Epoch(5), 99, 1, 1, {{ForwardKind::request, 12, "r"}, {ForwardKind::sync, 13, ""}}}),
        "0201056300000000000000010102000c0172010d00"},
       {kRequests,
        encode(Answers{Epoch(5), 99, {{12, "out", Zxid(Epoch(5), 4), Index(0)}, {13, "", Zxid(), Index(77)}}}),

@@ -15,7 +15,7 @@ static void put(Encoder& out, const Forward& forward) {
   for (const Forward::Item& item : forward.items) {
     out.u8(static_cast<uint8_t>(item.kind));
     out.varint(item.number);
-    out.bytes(item.body.view());
+    out.bytes(item.body);
   }
 }
 static Epoch get_epoch(Decoder& in) {
@@ -36,8 +36,8 @@ static void get(FrameDecoder& in, Forward& forward) {
     if (kind > static_cast<uint8_t>(ForwardKind::sync)) return in.fault();
     item.kind = static_cast<ForwardKind>(kind);
     item.number = in.varint();
-    item.body = in.blob();
-    forward.items.push_back(std::move(item));
+    item.body = in.bytes();
+    forward.items.push_back(item);
   }
 }
 

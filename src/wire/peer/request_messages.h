@@ -23,7 +23,7 @@ struct Forward {
   struct Item {
     ForwardKind kind = ForwardKind::request;
     uint64_t number = 0;  // RequestTag::number, unique in the incarnation
-    Blob body;
+    BytesView body;       // points into the frame, or into the sender's buffer
   };
   Epoch epoch;
   uint64_t incarnation = 0;

@@ -10,6 +10,7 @@
 #include "base/plant.h"
 #include "consensus/api/membership.h"
 #include "consensus/factory/factory.h"
+#include "state/txn/batch.h"
 #include "state/txn/transaction.h"
 #include "storage/identity.h"
 #include "storage/inspect.h"
@@ -23,22 +24,17 @@ class Replayer {
  public:
   Replayer(const Extent& extent, HeldState* held) : extent_(extent), held_(held) {}
 
-  // False: it was not applied, and none will be.
+  // False: the extent ends before the entry or within it, and no other will be applied.
   bool take(const consensus::Entry& entry) {
     if (ended_) return false;
     if (entry.kind == consensus::EntryKind::transaction) {
-      const auto txn = state::decode_transaction(entry.payload.view());
-      if (!txn) {
+      const auto transactions = state::decode_transactions(entry.payload.view());
+      if (!transactions) {
         unreadable_ = entry.index;
         ended_ = true;
         return false;
       }
-      const bool counts = takes_effect(txn->zxid, held_->service->last_zxid());
-      ended_ = counts && !extent_.holds(txn->zxid, txn->time_ms);
-      if (CONCLAVE_PLANT(log_left_out_of_backup)) ended_ = true;
-      if (ended_ && !CONCLAVE_PLANT(one_transaction_too_many)) return false;
-      if (counts && extent_.before_each) extent_.before_each(*held_->service, *txn);
-      held_->service->apply(*txn);
+      if (!std::ranges::all_of(*transactions, [this](const auto& txn) { return !ended_ && take(txn); })) return false;
     } else if (entry.kind == consensus::EntryKind::membership) {
       take_membership(entry.payload.view());
     }
@@ -50,6 +46,15 @@ class Replayer {
   std::optional<Index> unreadable() const { return unreadable_; }
 
  private:
+  bool take(const state::Transaction& txn) {
+    const bool counts = takes_effect(txn.zxid, held_->service->last_zxid());
+    ended_ = counts && !extent_.holds(txn.zxid, txn.time_ms);
+    if (CONCLAVE_PLANT(log_left_out_of_backup)) ended_ = true;
+    if (ended_ && !CONCLAVE_PLANT(one_transaction_too_many)) return false;
+    if (counts && extent_.before_each) extent_.before_each(*held_->service, txn);
+    held_->service->apply(txn);
+    return true;
+  }
   // As a replica does: one that cannot follow the membership in force is passed over.
   void take_membership(BytesView payload) {
     const auto next = consensus::decode_membership(payload);

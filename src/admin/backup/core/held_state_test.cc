@@ -10,6 +10,7 @@
 #include "env/faults.h"
 #include "sim/world/world.h"
 #include "state/service/testing/support.h"
+#include "state/txn/batch.h"
 #include "storage/identity.h"
 #include "storage/journal/journal.h"
 
@@ -103,6 +104,23 @@ TEST_F(HeldStateTest, EndsWithTheLastTransactionAskedFor) {
   EXPECT_EQ(saved({.zxid_max = zxids[3]}), "4");
   EXPECT_EQ(held->at.zxid, zxids[3]);
   EXPECT_TRUE(held->whole);
+}
+
+TEST_F(HeldStateTest, EachTransactionOfABatchCanBeRestored) {
+  state::BatchWriter writer;
+  std::vector<Blob> batches;
+  for (const consensus::Entry& entry : entries)
+    writer.add(*state::decode_transaction(entry.payload.view()), 3, &batches);
+  entries.resize(3);
+  for (size_t i = 0; i < entries.size(); ++i) entries[i].payload = batches.at(i);
+  write_journal(3);
+  for (size_t i = 0; i < zxids.size(); ++i) {
+    for (const Extent& moment : {Extent{.zxid_max = zxids[i]}, Extent{.time_ms_max = times_ms[i]}}) {
+      held = read_state_at(env.files, env.files, moment);
+      ASSERT_TRUE(held) << i << ": " << held.error().message;
+      EXPECT_EQ(held->service->get("/n", {{"super", ""}})->data, std::to_string(i + 1));
+    }
+  }
 }
 
 TEST_F(HeldStateTest, APointThatTheLogHasNotReachedIsRefused) {

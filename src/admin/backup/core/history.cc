@@ -8,6 +8,7 @@
 #include "admin/backup/core/archive_files.h"
 #include "admin/backup/core/committed_log.h"
 #include "base/plant.h"
+#include "state/txn/batch.h"
 #include "state/txn/transaction.h"
 
 namespace conclave::backup {
@@ -35,9 +36,11 @@ class HistoryReader {
     pass_snapshots(entry.index.prev());
     if (entry.index != at_.next()) return;
     if (entry.kind == consensus::EntryKind::transaction) {
-      const auto txn = state::decode_transaction(entry.payload.view());
-      if (!txn) return history_.damage.push_back(written_by_newer_release(entry.index).message);
-      if (takes_effect(txn->zxid, last_)) add_point(txn->zxid, txn->time_ms);
+      const auto transactions = state::decode_transactions(entry.payload.view());
+      if (!transactions) return history_.damage.push_back(written_by_newer_release(entry.index).message);
+      for (const state::Transaction& txn : *transactions) {
+        if (takes_effect(txn.zxid, last_)) add_point(txn.zxid, txn.time_ms);
+      }
     }
     at_ = entry.index;
   }

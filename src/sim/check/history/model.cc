@@ -58,8 +58,8 @@ void Model::check_order(const Transaction* previous, const Transaction& transact
     complain(fmt::format("transaction {} took effect right after {}: against the primary order", name_of(zxid),
                          name_of(previous->zxid)));
   }
-  // One snapshot may have brought several of those that were given.
-  const bool at_one_index = transaction.index == previous->index && applying_ < history_.given;
+  // An entry may hold consecutive transactions of one epoch. A snapshot may have brought any of those that were given.
+  const bool at_one_index = transaction.index == previous->index && (next || applying_ < history_.given);
   if (transaction.index <= previous->index && !at_one_index) {
     complain(fmt::format("transaction {} stands at index {}, {} before it at index {}", name_of(zxid),
                          transaction.index.value, name_of(previous->zxid), previous->index.value));

@@ -5,6 +5,7 @@
 
 #include "sim/cluster/clients/lock_program.h"
 #include "state/tree/path.h"
+#include "state/txn/batch.h"
 #include "state/txn/transaction.h"
 
 namespace conclave::sim {
@@ -56,26 +57,30 @@ bool follows(Zxid zxid, Zxid last) {
 
 void LogRecorder::committed(const consensus::Entry& entry) {
   if (entry.kind != consensus::EntryKind::transaction) return;
-  const auto txn = state::decode_transaction(entry.payload.view());
-  if (!txn) {
-    findings_.add("log", fmt::format("index {} holds no transaction: {}", entry.index.value, txn.error().message));
+  const auto all = state::decode_transactions(entry.payload.view());
+  if (!all) {
+    findings_.add("log", fmt::format("index {} holds no transaction: {}", entry.index.value, all.error().message));
     return;
   }
-  if (!follows(txn->zxid, last())) {
+  for (const state::Transaction& txn : *all) record(txn, entry.index);
+}
+
+void LogRecorder::record(const state::Transaction& txn, Index index) {
+  if (!follows(txn.zxid, last())) {
     ++skipped_;
     return;
   }
-  check::Transaction out{.zxid = txn->zxid,
-                         .index = entry.index,
-                         .session = lock_sessions_.contains(txn->session) ? SessionId() : txn->session,
+  check::Transaction out{.zxid = txn.zxid,
+                         .index = index,
+                         .session = lock_sessions_.contains(txn.session) ? SessionId() : txn.session,
                          .first_applied = scheduler_.now(),
                          .changes = {},
-                         .time_ms = txn->time_ms};
-  if (txn->call.number != 0 && !calls_.try_emplace({txn->session, txn->call.number}, txn->zxid).second) {
+                         .time_ms = txn.time_ms};
+  if (txn.call.number != 0 && !calls_.try_emplace({txn.session, txn.call.number}, txn.zxid).second) {
     findings_.add("calls", fmt::format("call {} of session {:#x} was done twice, the second time by zxid {:#x}",
-                                       txn->call.number, txn->session.value, txn->zxid.value));
+                                       txn.call.number, txn.session.value, txn.zxid.value));
   }
-  for (const state::FactBody& fact : txn->facts) {
+  for (const state::FactBody& fact : txn.facts) {
     if (const auto* opened = std::get_if<state::CreateSessionTxn>(&fact); opened != nullptr && opened->caching) {
       lock_sessions_.insert(opened->id);
     }

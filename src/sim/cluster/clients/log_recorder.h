@@ -13,6 +13,7 @@
 #include "sim/check/history/history.h"
 #include "sim/cluster/findings.h"
 #include "sim/world/scheduler.h"
+#include "state/txn/transaction.h"
 
 namespace conclave::sim {
 
@@ -42,6 +43,8 @@ class LogRecorder {
   uint64_t skipped() const { return skipped_; }  // dropped by the primary-order rule
 
  private:
+  void record(const state::Transaction& txn, Index index);
+
   const Scheduler& scheduler_;
   Findings& findings_;
   std::vector<check::Transaction> log_;

@@ -18,6 +18,7 @@
 #include "sim/world/world.h"
 #include "state/keys/keyspace.h"
 #include "state/service/service.h"
+#include "state/txn/batch.h"
 #include "state/txn/transaction.h"
 
 namespace conclave::sim {
@@ -137,16 +138,18 @@ std::shared_ptr<void> KeyCrowd::serve(const env::World& env, replica::Replica& r
 }
 
 void KeyCrowd::committed(const consensus::Entry& entry) {
-  const auto txn = state::decode_transaction(entry.payload.view());
-  CONCLAVE_ASSERT(txn.has_value());
-  if (std::exchange(impl_->epoch, txn->zxid.epoch()) != txn->zxid.epoch()) impl_->calm_since = impl_->world.now();
-  for (const state::FactBody& body : txn->facts) {
-    const auto* const of_keys = std::get_if<state::KeysTxn>(&body);
-    if (of_keys == nullptr) continue;
-    const auto fact = keys::decode_fact(of_keys->encoded);
-    if (!fact) return impl_->complain(fmt::format("zxid {:#x} holds no fact (K1)", txn->zxid.value));
-    if (auto told = for_checker(*fact, txn->origin.number == 0))
-      impl_->checker.committed(txn->zxid, *std::move(told), impl_->world.now());
+  const auto all = state::decode_transactions(entry.payload.view());
+  CONCLAVE_ASSERT(all.has_value());
+  for (const state::Transaction& txn : *all) {
+    if (std::exchange(impl_->epoch, txn.zxid.epoch()) != txn.zxid.epoch()) impl_->calm_since = impl_->world.now();
+    for (const state::FactBody& body : txn.facts) {
+      const auto* const of_keys = std::get_if<state::KeysTxn>(&body);
+      if (of_keys == nullptr) continue;
+      const auto fact = keys::decode_fact(of_keys->encoded);
+      if (!fact) return impl_->complain(fmt::format("zxid {:#x} holds no fact (K1)", txn.zxid.value));
+      if (auto told = for_checker(*fact, txn.origin.number == 0))
+        impl_->checker.committed(txn.zxid, *std::move(told), impl_->world.now());
+    }
   }
 }
 

@@ -483,17 +483,17 @@ Plan draw_without_witnesses(uint64_t seed, Profile profile, Duration safety) {
       return with_archive(seed % 4 == 0 ? drawing.disasters() : seed % 4 == 1 ? drawing.swarm() : drawing.members());
     case Profile::repair:
       return with_repair(drawing.swarm());
-    case Profile::health:
-    case Profile::standard:
-      break;
+    default:
+      return profile == Profile::health ? plan_with_lasting_faults(seed, safety) : drawing.standard();
   }
-  return profile == Profile::health ? plan_with_lasting_faults(seed, safety) : drawing.standard();
 }
 
 }  // namespace
 
 Plan draw_plan(uint64_t seed, Profile profile, Duration safety) {
-  return maybe_with_witnesses(seed, draw_without_witnesses(seed, profile, safety));
+  Plan plan = draw_without_witnesses(seed, profile, safety);
+  plan.transactions_per_entry_max = std::array{1, 64, 3, 64, 64}[seed % 5];
+  return maybe_with_witnesses(seed, std::move(plan));
 }
 
 }  // namespace conclave::sim

@@ -45,6 +45,7 @@ constexpr std::array kSettings = {
     Setting{"transactions-in-flight-max", &Plan::transactions_in_flight_max, 1},
     Setting{"closing-bytes-max", &Plan::closing_bytes_max, 1, 1 << 30},
     Setting{"epoch-counter-high", &Plan::epoch_counter_high, 2, 0xFFFF'FFFF},
+    Setting{"transactions-per-entry-max", &Plan::transactions_per_entry_max, 1},
     Setting{"snapshot-entries", &Plan::snapshot_entries, 1},
     Setting{"snapshot-share-percent", &Plan::snapshot_share_percent, 0, 10'000},
     Setting{"snapshot-slice-bytes", &Plan::snapshot_slice_bytes, 1, 64 << 20},

@@ -44,6 +44,7 @@ struct Plan {
   int64_t slots_in_flight_max = 16384;
   int64_t message_bytes_max = 1 << 20;
   int64_t transactions_in_flight_max = 8192;
+  int64_t transactions_per_entry_max = 1;    // More than one makes the cell start finalized.
   int64_t closing_bytes_max = 1 << 20;       // of what a session owns, deleted in one transaction
   int64_t epoch_counter_high = 0xFFF0'0000;  // beyond it the master takes its next ballot (B52)
   int64_t snapshot_entries = 100'000;

@@ -87,6 +87,7 @@ class Shrinking {
                                   &Plan::transactions_in_flight_max,
                                   &Plan::closing_bytes_max,
                                   &Plan::epoch_counter_high,
+                                  &Plan::transactions_per_entry_max,
                                   &Plan::snapshot_entries,
                                   &Plan::entries_kept_in_memory,
                                   &Plan::snapshot_share_percent,
