@@ -197,6 +197,22 @@ class LeavingTest : public FrontEndTest {
   }
 };
 
+TEST_F(LeavingTest, AReadBehindALongMultiIsNotAnsweredFromTheOlderState) {
+  start();
+  TestClient client = connected();
+  wire::MultiRequest multi;
+  multi.ops.assign(3000, {OpCode::delete_node, wire::DeleteRequest{"/a"}});
+  replica.hold = true;
+  client.send_raw(TestClient::multi(1, multi) + TestClient::request(2, OpCode::exists, wire::PathWatchRequest{"/a"}));
+  replica.answer_held(0, {.outcome = {.ops = {3000, state::OpOutcome{.kind = state::OpKind::remove}}},
+                          .zxid = Zxid(replica.state().last_zxid().value + 1),
+                          .last = true});
+  executor.advance(Duration::seconds(1));
+  EXPECT_EQ(client.next().header.xid, 1);
+  EXPECT_TRUE(client.quiet());
+  EXPECT_TRUE(client.closed());
+}
+
 TEST_F(LeavingTest, AnswersOnlyAClientThatMissesNothing) {
   start({.reconfig_enabled = true});
   for (const auto& [watched, after, answered] :

@@ -15,8 +15,8 @@ class KeyLeasesTest : public ProposerTest {
     settle();
   }
   void ask(keys::Request::Body body) {
-    proposer.take_own(ForwardKind::request, {kSelf, 1, ++asked_},
-                      {.body = state::KeysRequest{encode(keys::Request{keys::Caller::cell(), std::move(body)})}});
+    take_own(ForwardKind::request, {kSelf, 1, ++asked_},
+             {.body = state::KeysRequest{encode(keys::Request{keys::Caller::cell(), std::move(body)})}});
   }
   void pass(int64_t ms) {
     for (; ms > 0; ms -= 100) {

@@ -35,7 +35,7 @@ void Forwarder::submit_sync(Completion done, Instant now) {
 
 void Forwarder::add(ForwardKind kind, state::Request&& request, Completion&& done, Instant now) {
   if (live_ == 0) oldest_since_ = now;
-  pending_.push_back(std::make_unique<Pending>(kind, std::move(request), std::move(done)));
+  pending_.push_back(std::make_shared<Pending>(kind, std::move(request), std::move(done)));
   ++live_;
 }
 
@@ -99,11 +99,11 @@ void Forwarder::on_answers(wire::peer::Answers answers) {
 }
 
 void Forwarder::finish(uint64_t number, Reply reply) {
-  const std::unique_ptr<Pending> done = std::move(pending_[number - first_number_]);
+  const std::shared_ptr<Pending> done = std::move(pending_[number - first_number_]);
   if (!overtaken_.empty()) overtaken_.erase({session_in_order(done->request, number), number});
   --live_;
   drop_front();
-  done->complete(std::move(reply));
+  std::exchange(done->complete, nullptr)(std::move(reply));  // The proposer may still share the request.
 }
 
 void Forwarder::finish_answer(const Answer& answer, Reply reply) {
@@ -192,7 +192,7 @@ void Forwarder::flush(Zxid applied_zxid, Index applied_index, Instant now) {
         next_unsent_ = number + 1;
         const Pending* pending = find(number);
         if (pending == nullptr) continue;
-        ports_.take_own(pending->kind, number, pending->request);
+        ports_.take_own(pending->kind, number, {pending_[number - first_number_], &pending->request});
       }
     } else if (next_unsent_ < first_number_ + pending_.size()) {
       send_from(next_unsent_, now);
@@ -268,7 +268,7 @@ void Forwarder::send_from(uint64_t number, Instant now) {
 void Forwarder::fail_all() {
   refusals_.clear();
   syncs_.clear();
-  std::deque<std::unique_ptr<Pending>> failed;
+  std::deque<std::shared_ptr<Pending>> failed;
   failed.swap(pending_);
   first_number_ += failed.size();
   live_ = 0;
@@ -277,9 +277,10 @@ void Forwarder::fail_all() {
   ++incarnation_;
   base_number_ = first_number_;
   next_unsent_ = first_number_;
-  for (const std::unique_ptr<Pending>& pending : failed) {
+  for (const std::shared_ptr<Pending>& pending : failed) {
     if (pending == nullptr) continue;
-    pending->complete({.outcome = {.code = state::Code::connection_loss, .ops = {}}, .zxid = Zxid()});
+    std::exchange(pending->complete,
+                  nullptr)({.outcome = {.code = state::Code::connection_loss, .ops = {}}, .zxid = Zxid()});
   }
 }
 

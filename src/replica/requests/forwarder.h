@@ -35,7 +35,8 @@ class ForwarderPorts {
   // The bodies are valid during the call.
   virtual void forward(ReplicaId master, wire::peer::Forward forward) = 0;
   // To our own proposer, which is active in the open epoch. A sync has an empty request.
-  virtual void take_own(wire::peer::ForwardKind kind, uint64_t number, const state::Request& request) = 0;
+  virtual void take_own(wire::peer::ForwardKind kind, uint64_t number,
+                        std::shared_ptr<const state::Request> request) = 0;
 };
 
 struct ForwarderFigures {
@@ -113,7 +114,7 @@ class Forwarder {
   ForwarderPorts& ports_;
 
   // Null: it is done, and keeps its place behind one that is not.
-  std::deque<std::unique_ptr<Pending>> pending_;
+  std::deque<std::shared_ptr<Pending>> pending_;
   uint64_t first_number_ = 1;  // of pending_.front()
   size_t live_ = 0;            // pending and not done
   // Requests that are not done although one behind them is: of all below looked_below_ that F4 is about. They may wait

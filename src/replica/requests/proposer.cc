@@ -78,12 +78,9 @@ void Proposer::take(ReplicaId from, const wire::peer::Forward& forward) {
   streams_.take(from, forward, answer_again, [this](TakenRequest&& taken) { handle(std::move(taken)); });
 }
 
-void Proposer::take_own(ForwardKind kind, const state::RequestTag& tag, const state::Request& request) {
+void Proposer::take_own(ForwardKind kind, const state::RequestTag& tag, std::shared_ptr<const state::Request> request) {
   CONCLAVE_ASSERT(active());
-  if (kind == ForwardKind::request && backlog_.empty() && has_capacity()) {  // the hot path copies nothing
-    return evaluate(request, tag);
-  }
-  handle({.kind = kind, .tag = tag, .request = request});
+  handle({.kind = kind, .tag = tag, .shared = std::move(request)});
 }
 
 void Proposer::handle(TakenRequest&& taken) {
@@ -91,13 +88,24 @@ void Proposer::handle(TakenRequest&& taken) {
   if (taken.kind == ForwardKind::sync) {
     return confirmations_.add({.tag = taken.tag, .item = {.number = taken.tag.number}, .sync = true});
   }
-  if (backlog_.empty() && has_capacity()) return evaluate(taken.request, taken.tag, taken.waits_since);
-  renew_early(taken.request, deadlines_.key_leases());
+  if (backlog_.empty() && has_capacity()) return evaluate(std::move(taken));
+  renew_early(taken.get(), deadlines_.key_leases());
   backlog_.push_back(std::move(taken));
 }
 
-void Proposer::evaluate(const state::Request& request, const state::RequestTag& tag, Instant since, bool continues) {
-  if (holds_.keep_behind(request, tag, since)) return;
+void Proposer::evaluate(TakenRequest&& taken, bool continues) {
+  if (!evaluate_slice(taken.get(), taken.tag, taken.waits_since, continues)) {
+    CONCLAVE_PROBE("replica.evaluated-in-slices");
+    unfinished_ = std::move(taken);  // The evaluator points to its operations, which a move leaves in place.
+    return ports_.continue_later();
+  }
+  auto* const multi = std::get_if<state::MultiRequest>(&taken.request.body);
+  if (continues && multi != nullptr) service_.discarded().take(multi->ops);
+}
+
+bool Proposer::evaluate_slice(const state::Request& request, const state::RequestTag& tag, Instant since,
+                              bool continues) {
+  if (holds_.keep_behind(request, tag, since)) return true;
   const int64_t granted = std::max<int64_t>(ports_.time_left(), 1);
   Budget budget(granted);
   // A multi that was held has to pass the gate in the step that releases it.
@@ -115,20 +123,29 @@ void Proposer::evaluate(const state::Request& request, const state::RequestTag& 
   ports_.spend(granted - budget.left() +
                (is_multi && !is_in_one_step ? int64_t{cost::kStep} : cost_of(service_, request, evaluated)));
   if (const auto* const held = std::get_if<state::NotAdmitted>(&evaluated)) {
-    if (held->is_unfinished) {
-      CONCLAVE_PROBE("replica.evaluated-in-slices");
-      unfinished_ = continues ? TakenRequest() : TakenRequest{.tag = tag, .request = request};  // See drain_backlog().
-      return ports_.continue_later();
-    }
-    CONCLAVE_PROBE("replica.change-held");
-    deadlines_.on_request(request);
-    if (held->until_gone.empty()) return holds_.hold(request, tag, since);
-    if (since != Instant() && clock_.now() - since >= kDecisionPatience) return refuse_late(request, tag);
-    return holds_.hold_until_gone(request, tag, since, held->until_gone);
+    if (!held->is_unfinished) hold(request, tag, since, *held);
+    return !held->is_unfinished;
   }
   note_return(request, evaluated);
-  if (const auto* refusal = std::get_if<state::Refusal>(&evaluated)) return refuse(request, tag, *refusal);
-  const auto& txn = std::get<state::Transaction>(evaluated);
+  if (auto* const txn = std::get_if<state::Transaction>(&evaluated)) {
+    offer(request, tag, *txn);
+    if (continues) service_.discarded().take(txn->facts);
+  } else {
+    refuse(request, tag, std::get<state::Refusal>(evaluated));
+  }
+  return true;
+}
+
+void Proposer::hold(const state::Request& request, const state::RequestTag& tag, Instant since,
+                    const state::NotAdmitted& why) {
+  CONCLAVE_PROBE("replica.change-held");
+  deadlines_.on_request(request);
+  if (why.until_gone.empty()) return holds_.hold(request, tag, since);
+  if (since != Instant() && clock_.now() - since >= kDecisionPatience) return refuse_late(request, tag);
+  holds_.hold_until_gone(request, tag, since, why.until_gone);
+}
+
+void Proposer::offer(const state::Request& request, const state::RequestTag& tag, const state::Transaction& txn) {
   deadlines_.on_transaction(request);
   if (std::holds_alternative<state::CloseSessionRequest>(request.body) && txn.multi) {
     CONCLAVE_PROBE("replica.session-ends-in-parts");
@@ -138,10 +155,9 @@ void Proposer::evaluate(const state::Request& request, const state::RequestTag& 
   ports_.spend(static_cast<int64_t>(offers_.add(txn, per_entry_max)));  // about a nanosecond for each byte
   // Encoding it was enough for one turn, and writing and sending it take as long again.
   if (txn.facts.size() > kFactsOfferedAtOnce) offers_wait_for_tick_ = true;
-  if (continues && !holds_.any_until_gone()) service_.discarded().take(std::get<state::Transaction>(evaluated).facts);
   if (!holds_.any_until_gone()) return;
   // Now, before anybody else can be promised what they wait for.
-  for (const TakenRequest& waited : holds_.deleted_by(txn)) evaluate(waited.request, waited.tag, waited.waits_since);
+  for (TakenRequest& waited : holds_.deleted_by(txn)) evaluate(std::move(waited));
 }
 
 // Those who asked are told before the client is let in, or with what takes its session elsewhere.
@@ -226,25 +242,17 @@ void Proposer::on_applied(const state::Applied& applied, size_t payload_bytes) {
 void Proposer::go_on_ending(Zxid zxid) {
   auto ending = holds_.part_applied(zxid);
   if (!ending) return;
-  evaluate(ending->close.request, ending->close.tag);
+  evaluate({.tag = ending->close.tag, .request = ending->close.request});
   if (!holds_.wait_on(ending->close.request.session, ending->behind)) handle_first(std::move(ending->behind));
 }
 
 void Proposer::drain_backlog() {
   if (!active()) return;
-  while (unfinished_ && ports_.time_left() > 0) {
-    TakenRequest taken = *std::exchange(unfinished_, std::nullopt);
-    evaluate(taken.request, taken.tag, {}, /*continues=*/true);
-    if (unfinished_ && unfinished_->tag == state::RequestTag()) {
-      unfinished_ = std::move(taken);  // The evaluator points into it.
-    } else if (auto* const multi = std::get_if<state::MultiRequest>(&taken.request.body)) {
-      service_.discarded().take(multi->ops);
-    }
-  }
+  while (unfinished_ && ports_.time_left() > 0) evaluate(*std::exchange(unfinished_, std::nullopt), /*continues=*/true);
   while (!backlog_.empty() && has_capacity()) {
-    const TakenRequest first = std::move(backlog_.front());
+    TakenRequest first = std::move(backlog_.front());
     backlog_.pop_front();
-    evaluate(first.request, first.tag, first.waits_since);
+    evaluate(std::move(first));
   }
 }
 
@@ -359,14 +367,14 @@ void Proposer::own_request_first(state::RequestBody body, SessionId session) {
 }
 
 void Proposer::own_request(state::RequestBody body, SessionId session) {
-  const state::Request request{.session = session, .identities = state::super_identities(), .body = std::move(body)};
+  state::Request request{.session = session, .identities = state::super_identities(), .body = std::move(body)};
   // These are frequent, and each would make an unfinished multi start over.
   if (unfinished_ && (std::holds_alternative<state::KeysRequest>(request.body) ||
                       std::holds_alternative<state::ReapRequest>(request.body) ||
                       std::holds_alternative<state::EndLockDelayRequest>(request.body))) {
-    return backlog_.push_front({.request = request});
+    return backlog_.push_front({.request = std::move(request)});
   }
-  evaluate(request, {});
+  evaluate({.request = std::move(request)});
 }
 
 std::string Proposer::members_to_show() const {

@@ -79,7 +79,8 @@ class Proposer final : private state::Admission {
   // Requests of another replica. Ignored when they are not for this mastership.
   void take(ReplicaId from, const wire::peer::Forward& forward);
   // A request of our own clients, already decoded. REQUIRES: active().
-  void take_own(wire::peer::ForwardKind kind, const state::RequestTag& tag, const state::Request& request);
+  void take_own(wire::peer::ForwardKind kind, const state::RequestTag& tag,
+                std::shared_ptr<const state::Request> request);
 
   // Writes /zookeeper/config if it does not say what it should. REQUIRES: active().
   void publish_members();
@@ -113,9 +114,11 @@ class Proposer final : private state::Admission {
   using Evaluated = std::variant<state::Transaction, state::Refusal, state::NotAdmitted>;
 
   void handle(TakenRequest&& taken);
-  // `since`: as in TakenRequest.
-  void evaluate(const state::Request& request, const state::RequestTag& tag, Instant since = {},
-                bool continues = false);
+  void evaluate(TakenRequest&& taken, bool continues = false);
+  // Returns false if the request is unfinished. `since`: as in TakenRequest.
+  bool evaluate_slice(const state::Request& request, const state::RequestTag& tag, Instant since, bool continues);
+  void hold(const state::Request& request, const state::RequestTag& tag, Instant since, const state::NotAdmitted& why);
+  void offer(const state::Request& request, const state::RequestTag& tag, const state::Transaction& txn);
   void refuse(const state::Request& request, const state::RequestTag& tag, const state::Refusal& refusal);
   // A request was evaluated: if it was the return of a client, that is granted from here on (M7).
   void note_return(const state::Request& request, const Evaluated& evaluated);

@@ -148,10 +148,10 @@ TEST_F(ProposerPromisesTest, TheNextMasterKeepsThemToo) {
   begin(3);
   settle();
   state::Request waits = of_session(0, set_data("/a", "late"));
-  proposer.take_own(ForwardKind::request, {kSelf, 7, 1}, waits);
+  take_own(ForwardKind::request, {kSelf, 7, 1}, waits);
   settle();
   EXPECT_EQ(data("/a"), "");
-  proposer.take_own(ForwardKind::request, {kSelf, 7, 2}, of_session(0, decide(true)));
+  take_own(ForwardKind::request, {kSelf, 7, 2}, of_session(0, decide(true)));
   settle();
   EXPECT_EQ(data("/a"), "late");
 }

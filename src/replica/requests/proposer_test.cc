@@ -290,7 +290,7 @@ TEST_F(ProposerTest, ASessionThatStaysWhereItIsTakesABarrierAndOneThatMovesAFact
   EXPECT_EQ(log.size(), before);
 
   lease_valid = true;
-  proposer.take_own(ForwardKind::request, {kSelf, 7, 1}, resume_session(SessionId(5)));
+  take_own(ForwardKind::request, {kSelf, 7, 1}, resume_session(SessionId(5)));
   settle();
   EXPECT_EQ(log.size(), before + 1);
   EXPECT_EQ(service.session(SessionId(5))->owner, kSelf);

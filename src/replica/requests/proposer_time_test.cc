@@ -38,7 +38,7 @@ TEST_F(ProposerTest, OnlyItsOwnerKeepsASessionAlive) {
   begin();
   proposer.take(kPeer, from_peer(1, {open_session(SessionId(5), 1000), open_session(SessionId(6), 1000)}));
   settle();
-  proposer.take_own(ForwardKind::request, {kSelf, 7, 1}, resume_session(SessionId(6)));
+  take_own(ForwardKind::request, {kSelf, 7, 1}, resume_session(SessionId(6)));
   settle();
   for (uint64_t i = 0; i < 30; ++i) {
     now = now + Duration::millis(100);
@@ -61,7 +61,7 @@ TEST_F(ProposerTest, ResumingASessionIsASignOfItsLife) {
   for (int i = 0; i < 20; ++i) {
     if (i == 9) {
       proposer.take(kPeer, from_peer(3, {resume_session(SessionId(5))}));
-      proposer.take_own(ForwardKind::request, {kSelf, 7, 1}, resume_session(SessionId(6)));
+      take_own(ForwardKind::request, {kSelf, 7, 1}, resume_session(SessionId(6)));
     }
     now = now + Duration::millis(100);
     proposer.on_tick();
@@ -208,7 +208,7 @@ TEST_F(ProposerTest, ASyncOvertakesRequestsThatWaitForRoom) {
   settle();
   engine_refuses = true;
   for (uint64_t n = 1; n <= 10; ++n) proposer.take(kPeer, from_peer(n, {create("/n" + std::to_string(n))}));
-  proposer.take_own(ForwardKind::sync, {kSelf, 7, 1}, {});
+  take_own(ForwardKind::sync, {kSelf, 7, 1}, {});
   proposer.flush();
   EXPECT_GT(proposer.figures().backlog, 0U);
   ASSERT_EQ(answers.size(), 1U);
@@ -220,8 +220,8 @@ TEST_F(ProposerTest, ClientsAreServedWhileManyLeasesOfKeysExpire) {
   begin();
   uint64_t number = 0;
   const auto ask = [&](keys::Request::Body body) {
-    proposer.take_own(ForwardKind::request, {kSelf, 7, ++number},
-                      {.body = state::KeysRequest{encode(keys::Request{keys::Caller::cell(), std::move(body)})}});
+    take_own(ForwardKind::request, {kSelf, 7, ++number},
+             {.body = state::KeysRequest{encode(keys::Request{keys::Caller::cell(), std::move(body)})}});
   };
   ask(keys::AnnounceRequest{1, "http://a:1"});
   for (int64_t lease = 1; lease <= 5000; ++lease) {

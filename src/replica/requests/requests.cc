@@ -262,8 +262,9 @@ void Requests::forward(ReplicaId master, wire::peer::Forward forward) {
   world_.peers.send(master, encode(forward));
 }
 
-void Requests::take_own(wire::peer::ForwardKind kind, uint64_t number, const state::Request& request) {
-  proposer_.take_own(kind, {.replica = self_, .incarnation = forwarder_.incarnation(), .number = number}, request);
+void Requests::take_own(wire::peer::ForwardKind kind, uint64_t number, std::shared_ptr<const state::Request> request) {
+  proposer_.take_own(kind, {.replica = self_, .incarnation = forwarder_.incarnation(), .number = number},
+                     std::move(request));
 }
 
 }  // namespace conclave::replica

@@ -105,7 +105,7 @@ class Requests final : public env::PeerReceiver, private ProposerPorts, private 
   }
   // ForwarderPorts
   void forward(ReplicaId master, wire::peer::Forward forward) override;
-  void take_own(wire::peer::ForwardKind kind, uint64_t number, const state::Request& request) override;
+  void take_own(wire::peer::ForwardKind kind, uint64_t number, std::shared_ptr<const state::Request> request) override;
 
   state::Code objection_to(const state::Request& request) const;
   state::Code objection_to(const state::CellChange& change) const;

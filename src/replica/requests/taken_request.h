@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 
 #include "base/ids.h"
 #include "base/time.h"
@@ -16,6 +17,11 @@ struct TakenRequest {
   state::RequestTag tag;  // number 0: the master itself asks for it
   state::Request request;
   Instant waits_since{};  // held, or behind one that is; 0: it did not wait yet
+  // A request of this replica's own clients is shared with the forwarder, because a large one takes long to copy. It
+  // then stands in for `request`. Held requests are always copies.
+  std::shared_ptr<const state::Request> shared = nullptr;
+
+  const state::Request& get() const { return shared != nullptr ? *shared : request; }
 };
 
 }  // namespace conclave::replica

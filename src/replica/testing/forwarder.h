@@ -31,7 +31,7 @@ class ForwarderTest : public testing::Test, public ForwarderPorts {
     for (Forward::Item& item : forward.items) item.body = bodies.emplace_back(item.body);
     sent.emplace_back(master, std::move(forward));
   }
-  void take_own(ForwardKind, uint64_t number, const state::Request&) override { own.push_back(number); }
+  void take_own(ForwardKind, uint64_t number, std::shared_ptr<const state::Request>) override { own.push_back(number); }
 
   // Submits a request and records its reply under `name`.
   void submit(const std::string& name, int64_t session = 9) {

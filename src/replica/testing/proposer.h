@@ -79,6 +79,9 @@ class ProposerTest : public testing::Test, public ProposerPorts {
     }
   }
   void begin(uint32_t epoch = 2) { proposer.begin(Epoch(epoch), secret); }
+  void take_own(ForwardKind kind, const state::RequestTag& tag, state::Request request) {
+    proposer.take_own(kind, tag, std::make_shared<const state::Request>(std::move(request)));
+  }
   Forward from_peer(uint64_t first_sequence, std::vector<state::Request> requests, uint32_t epoch = 2) {
     Forward forward{Epoch(epoch), kPeerIncarnation, first_sequence, 1, {}};
     for (uint64_t number = first_sequence + 1000; const state::Request& request : requests) {

@@ -52,6 +52,8 @@ uint64_t stamp_of(BytesView sector) {
 }
 
 void SectorWriter::append(BytesView bytes) {
+  // A long entry would make the buffer grow several times. The extra part is for stamps and the end of the batch.
+  if (bytes.size() > bytes_.capacity()) bytes_.reserve(bytes_.size() + bytes.size() + bytes.size() / 16);
   while (!bytes.empty()) {
     const uint64_t room = kSectorData - logical_size_ % kSectorData;
     const BytesView piece = bytes.substr(0, static_cast<size_t>(room));

@@ -65,6 +65,21 @@ TEST(Growth, AFullStateTakesWhatNeedsNoMoreMemory) {
   EXPECT_EQ(cell.create("/again", NodeKind::persistent, Bytes(1000, 'z')), Code::ok);
 }
 
+TEST(Growth, AMultiThatIsAppliedInPartCountsOnce) {
+  Service service;
+  service.limit_subtrees({{.name = "t", .subtrees = {"/t"}, .bytes_max = 10'000}});
+  Evaluator evaluator(service, Epoch(1), {});
+  const auto create = [](const char* path, size_t bytes) { return CreateRequest{path, Bytes(bytes, 'x'), kOpen}; };
+  service.apply(std::get<Transaction>(evaluator.evaluate({.body = EpochStartRequest{}}, {})));
+  const Request multi{.body = MultiRequest{{create("/t", 6000), create("/t/a", 0)}}};
+  const auto txn = std::get<Transaction>(evaluator.evaluate(multi, {}));
+  Budget little(1);
+  ASSERT_FALSE(service.prepare(txn, little));
+  EXPECT_TRUE(std::holds_alternative<Refusal>(evaluator.evaluate({.body = create("/t/b", 4000)}, {})));
+  EXPECT_TRUE(std::holds_alternative<Transaction>(evaluator.evaluate({.body = create("/t/b", 3000)}, {})));
+  service.apply(txn);
+}
+
 TEST(Growth, WhatIsProposedCountsAtOnce) {
   Cell cell({.state_bytes_max = kStateBytesMax}, /*lag=*/1000);
   cell.service.limit_subtrees({{.name = "t", .subtrees = {"/t"}, .bytes_max = 20'000}});
