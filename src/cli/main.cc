@@ -2,7 +2,9 @@
 #include <algorithm>
 #include <cerrno>
 #include <csignal>
+#include <cstdio>
 #include <cstdlib>
+#include <exception>
 #include <fmt/format.h>
 #include <string>
 #include <string_view>
@@ -145,6 +147,16 @@ int run_command(const std::string& name, const Words& words) {
   return refuse(fmt::format("{}\nRun {} --help for more.", parsed.error, parsed.path));
 }
 
+// fmt throws if it cannot write, as after `| head` or on a full disk. That is no reason for a core dump.
+void exit_cleanly_if_output_fails() {
+  static const std::terminate_handler usual = std::set_terminate([] {
+    if (std::ferror(stdout) == 0) return usual();
+    if (errno == EPIPE) std::_Exit(128 + SIGPIPE);
+    std::perror("conclave: cannot write the output");
+    std::_Exit(1);
+  });
+}
+
 int run_program(Words words, char** argv) {
   if (words.size() == 2 && words[0] == kCompleteWord) return complete(words[1], argv);
   if (words.size() == 2 && words[0] == kManualWord) return write_manual(describe_program(declare_program()), words[1]);
@@ -168,6 +180,7 @@ int run_program(Words words, char** argv) {
   if (const TableRow* row = find_row(name); row != nullptr && row->declare == nullptr)
     return become_program(*row, argv);
   signal(SIGPIPE, SIG_IGN);  // a closed pipe or socket must fail the write, not end the program
+  exit_cleanly_if_output_fails();
   return run_command(name, words);
 }
 
