@@ -28,7 +28,7 @@ MIB = 1 << 20
 CHANGEABLE = {"reconfigEnabled": "true", "skipACL": "yes"}
 WITH_SUPER = {"DigestAuthenticationProvider.superDigest": SUPER_DIGEST}
 AS_SUPER = ("--auth", f"digest:{SUPER}")
-SHORT_LOG = {"snapCount": 50, "conclave.storage.log_bytes_in_memory": MIB, "conclave.storage.segment_bytes": MIB,
+SHORT_LOG = {"snapCount": 50, "conclave.storage.log_bytes_in_memory": MIB, "preAllocSize": 1024,
              "conclave.storage.snapshot_share_percent": 0}
 WITHOUT_KEYS = "c20c01e"
 
