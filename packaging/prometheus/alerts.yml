@@ -49,7 +49,7 @@ groups:
           summary: "{{ $labels.instance }} was without a master."
           description: Run `conclave why master`.
       - alert: ConclaveReplicaLagging
-        expr: conclave_peer_lag > 100000
+        expr: conclave_peer_lag > 10000
         for: 5m
         labels: {severity: warning}
         annotations:

@@ -125,15 +125,15 @@ class Printer : public Problems {
     return only_file_.empty() || path.substr(path.rfind('/') + 1) == only_file_;
   }
   bool records_shown(std::string_view path) const { return inspection_.records && shown(path); }
-  // The transactions of a record, if asked for; otherwise empty.
-  std::string payload(const storage::JournalRecordView& record, std::string_view separator) const {
+  // Returns a text for each transaction of the record, if they were asked for, and otherwise one empty text.
+  std::vector<std::string> payload(const storage::JournalRecordView& record) const {
     const bool transaction = record.checksum_ok && record.kind == consensus::EntryKind::transaction;
-    if (!inspection_.payload || !transaction || record.payload.empty()) return "";
+    if (!inspection_.payload || !transaction || record.payload.empty()) return {""};
     const auto all = state::decode_transactions(record.payload);
-    if (!all) return "not a transaction: " + all.error().message;
-    std::string text;
-    for (const state::Transaction& txn : *all) text.append(text.empty() ? "" : separator).append(transaction_text(txn));
-    return text;
+    if (!all) return {"not a transaction: " + all.error().message};
+    std::vector<std::string> texts;
+    for (const state::Transaction& txn : *all) texts.push_back(transaction_text(txn));
+    return texts;
   }
 
   const JournalInspection& inspection_;
@@ -172,7 +172,9 @@ class TextPrinter final : public Printer {
     }
     fmt::print(out_, "    {} index={} ballot={} at {} length={}{}\n", kind_name(record), record.index.value,
                to_string(record.ballot), record.offset, record.length, record.checksum_ok ? "" : " DAMAGED");
-    if (const std::string text = payload(record, "\n      "); !text.empty()) fmt::print(out_, "      {}\n", text);
+    for (const std::string& text : payload(record)) {
+      if (!text.empty()) fmt::print(out_, "      {}\n", text);
+    }
   }
   void on_lost(const storage::LostBatches& lost) override {
     fmt::print(out_, "LOST batches {} to {}\n", lost.first_sequence, lost.first_sequence + lost.count - 1);
@@ -227,12 +229,13 @@ class JsonPrinter final : public Printer {
       identity = fmt::format(R"("type":"{}","index":{},"ballot":"{}",)", kind_name(record), record.index.value,
                              to_string(record.ballot));
     }
-    const std::string text = payload(record, "\n");
-    fmt::print(out_,
-               R"({{"kind":"record",{}"offset":{},"length":{},"damaged":{}{}{}}})"
-               "\n",
-               identity, record.offset, record.length, !record.checksum_ok, text.empty() ? "" : ",",
-               text.empty() ? "" : json_data("transaction", text));
+    for (const std::string& text : payload(record)) {  // Scripts expect one zxid in a line.
+      fmt::print(out_,
+                 R"({{"kind":"record",{}"offset":{},"length":{},"damaged":{}{}{}}})"
+                 "\n",
+                 identity, record.offset, record.length, !record.checksum_ok, text.empty() ? "" : ",",
+                 text.empty() ? "" : json_data("transaction", text));
+    }
   }
 
  private:

@@ -25,7 +25,8 @@ void Points::add() {
   const double seconds = static_cast<double>((now - before_).us) / 1e6;
   // At the first point the log that was there before is no write.
   const auto rate = [&](uint64_t count, uint64_t before) {
-    return before == 0 || count < before ? 0.0 : static_cast<double>(count - before) / seconds;
+    // The counter of zxids restarts with each master.
+    return before == 0 ? 0.0 : static_cast<double>(count < before ? count : count - before) / seconds;
   };
   if (points_.size() == kMax) points_.pop_front();
   points_.push_back({.n = number_(),

@@ -203,7 +203,8 @@ void CellPage::close() {
 double CellPage::Rate::update(Instant now, uint64_t total) {
   const Duration since = now - at;
   if (count != 0 && since < kRateOver) return a_second;
-  a_second = count == 0 || total < count ? 0 : static_cast<double>(total - count) * 1e6 / static_cast<double>(since.us);
+  const uint64_t added = total < count ? total : total - count;  // The counter has restarted if it is lower.
+  a_second = count == 0 ? 0 : static_cast<double>(added) * 1e6 / static_cast<double>(since.us);
   at = now;
   count = total;
   return a_second;

@@ -104,7 +104,7 @@ std::vector<settings::Setting> storage_section(ReplicaSettings& s) {
   replica::Options& options = s.options;
   return {
       {"storage.snapshot_every", "snapCount", &options.snapshot_entries, "transactions",
-       "Take a snapshot after this many log entries.", 2, kMany},
+       "Take a snapshot after this many transactions.", 2, kMany},
       {"storage.snapshot_bytes",
        "snapSizeLimitInKb",
        &options.snapshot_bytes,
