@@ -70,13 +70,15 @@ TEST(Growth, AMultiThatIsAppliedInPartCountsOnce) {
   service.limit_subtrees({{.name = "t", .subtrees = {"/t"}, .bytes_max = 10'000}});
   Evaluator evaluator(service, Epoch(1), {});
   const auto create = [](const char* path, size_t bytes) { return CreateRequest{path, Bytes(bytes, 'x'), kOpen}; };
-  service.apply(std::get<Transaction>(evaluator.evaluate({.body = EpochStartRequest{}}, {})));
+  const Request start{.body = EpochStartRequest{}};
+  const Request too_much{.body = create("/t/b", 4000)}, fitting{.body = create("/t/b", 3000)};
+  service.apply(std::get<Transaction>(evaluator.evaluate(start, {})));
   const Request multi{.body = MultiRequest{{create("/t", 6000), create("/t/a", 0)}}};
   const auto txn = std::get<Transaction>(evaluator.evaluate(multi, {}));
   Budget little(1);
   ASSERT_FALSE(service.prepare(txn, little));
-  EXPECT_TRUE(std::holds_alternative<Refusal>(evaluator.evaluate({.body = create("/t/b", 4000)}, {})));
-  EXPECT_TRUE(std::holds_alternative<Transaction>(evaluator.evaluate({.body = create("/t/b", 3000)}, {})));
+  EXPECT_TRUE(std::holds_alternative<Refusal>(evaluator.evaluate(too_much, {})));
+  EXPECT_TRUE(std::holds_alternative<Transaction>(evaluator.evaluate(fitting, {})));
   service.apply(txn);
 }
 
