@@ -23,11 +23,12 @@ class Offers {
  public:
   // Up to `per_entry_max` facts share a log entry. Returns the size of this one.
   size_t add(const state::Transaction& fact, size_t per_entry_max = 1) {
-    const size_t bytes = batch_.add(fact, per_entry_max, &fresh_entries_);
-    ++fresh_;
-    bytes_in_flight_ += bytes;
-    ++in_flight_;
-    return bytes;
+    return count(batch_.add(fact, per_entry_max, &fresh_entries_));
+  }
+  // This one gets a log entry of its own.
+  void add_encoded(Bytes fact) {
+    batch_.flush(&fresh_entries_);
+    count(fresh_entries_.emplace_back(std::move(fact)).size());
   }
   void applied(size_t bytes) {
     CONCLAVE_ASSERT(in_flight_ > 0);
@@ -75,6 +76,13 @@ class Offers {
  private:
   // With more than this under way, the next batch is large enough to go at once.
   static constexpr size_t kGatheredBytesMax = 256 << 10;
+
+  size_t count(size_t bytes) {
+    ++fresh_;
+    bytes_in_flight_ += bytes;
+    ++in_flight_;
+    return bytes;
+  }
 
   size_t fresh_ = 0;  // facts that were evaluated since gather(); the next two hold them
   std::vector<Blob> fresh_entries_;

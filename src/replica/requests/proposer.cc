@@ -93,7 +93,24 @@ void Proposer::handle(TakenRequest&& taken) {
   backlog_.push_back(std::move(taken));
 }
 
+void Proposer::decode_slice(TakenRequest&& taken) {
+  const int64_t granted = std::max<int64_t>(ports_.time_left(), 1);
+  Budget budget(granted);
+  const auto is_decoded = taken.unread->read_into(std::get<state::MultiRequest>(taken.request.body), budget);
+  ports_.spend(granted - budget.left());
+  if (!is_decoded) {
+    log::warning("replica", "refused a malformed request forwarded by a peer",
+                 {{"reason", is_decoded.error().message}});
+    return refuse(taken.request, taken.tag,
+                  {.outcome = {.code = state::Code::bad_arguments, .ops = {}}, .after = evaluator_->last_proposed()});
+  }
+  if (*is_decoded) return taken.unread.reset(), evaluate(std::move(taken));
+  unfinished_ = std::move(taken);
+  ports_.continue_later();
+}
+
 void Proposer::evaluate(TakenRequest&& taken, bool continues) {
+  if (taken.unread != nullptr) return decode_slice(std::move(taken));
   if (!evaluate_slice(taken.get(), taken.tag, taken.waits_since, continues)) {
     CONCLAVE_PROBE("replica.evaluated-in-slices");
     unfinished_ = std::move(taken);  // The evaluator points to its operations, which a move leaves in place.
@@ -112,6 +129,7 @@ bool Proposer::evaluate_slice(const state::Request& request, const state::Reques
   const bool is_multi = std::holds_alternative<state::MultiRequest>(request.body);
   const bool is_in_one_step = is_multi && since != Instant();
   std::optional<state::Request> with_members;  // the transaction points into it
+  Bytes encoded;
   auto evaluated = std::holds_alternative<state::ReconfigRequest>(request.body)
                        ? evaluate_reconfig(request, tag, &with_members)
                        : evaluator_->evaluate(request, {.time_ms = clock_.wall_ms(),
@@ -119,7 +137,8 @@ bool Proposer::evaluate_slice(const state::Request& request, const state::Reques
                                                         .admission = this,
                                                         .lease_clock = &deadlines_.key_leases(),
                                                         .budget = is_in_one_step ? nullptr : &budget,
-                                                        .continues = continues});
+                                                        .continues = continues,
+                                                        .encoded = &encoded});
   ports_.spend(granted - budget.left() +
                (is_multi && !is_in_one_step ? int64_t{cost::kStep} : cost_of(service_, request, evaluated)));
   if (const auto* const held = std::get_if<state::NotAdmitted>(&evaluated)) {
@@ -128,7 +147,7 @@ bool Proposer::evaluate_slice(const state::Request& request, const state::Reques
   }
   note_return(request, evaluated);
   if (auto* const txn = std::get_if<state::Transaction>(&evaluated)) {
-    offer(request, tag, *txn);
+    offer(request, tag, *txn, std::move(encoded));
     if (continues) service_.discarded().take(txn->facts);
   } else {
     refuse(request, tag, std::get<state::Refusal>(evaluated));
@@ -145,15 +164,20 @@ void Proposer::hold(const state::Request& request, const state::RequestTag& tag,
   holds_.hold_until_gone(request, tag, since, why.until_gone);
 }
 
-void Proposer::offer(const state::Request& request, const state::RequestTag& tag, const state::Transaction& txn) {
+void Proposer::offer(const state::Request& request, const state::RequestTag& tag, const state::Transaction& txn,
+                     Bytes encoded) {
   deadlines_.on_transaction(request);
   if (std::holds_alternative<state::CloseSessionRequest>(request.body) && txn.multi) {
     CONCLAVE_PROBE("replica.session-ends-in-parts");
     holds_.session_ends(request, tag, txn.zxid);
   }
   const size_t per_entry_max = service_.data_format() >= DataFormat::v3 ? options_.transactions_per_entry_max : 1;
-  ports_.spend(static_cast<int64_t>(offers_.add(txn, per_entry_max)));  // about a nanosecond for each byte
-  // Encoding it was enough for one turn, and writing and sending it take as long again.
+  if (encoded.empty()) {
+    ports_.spend(static_cast<int64_t>(offers_.add(txn, per_entry_max)));  // about a nanosecond for each byte
+  } else {
+    offers_.add_encoded(std::move(encoded));
+  }
+  // Writing and sending so much needs a turn of its own.
   if (txn.facts.size() > kFactsOfferedAtOnce) offers_wait_for_tick_ = true;
   if (!holds_.any_until_gone()) return;
   // Now, before anybody else can be promised what they wait for.

@@ -115,10 +115,11 @@ class Proposer final : private state::Admission {
 
   void handle(TakenRequest&& taken);
   void evaluate(TakenRequest&& taken, bool continues = false);
+  void decode_slice(TakenRequest&& taken);
   // Returns false if the request is unfinished. `since`: as in TakenRequest.
   bool evaluate_slice(const state::Request& request, const state::RequestTag& tag, Instant since, bool continues);
   void hold(const state::Request& request, const state::RequestTag& tag, Instant since, const state::NotAdmitted& why);
-  void offer(const state::Request& request, const state::RequestTag& tag, const state::Transaction& txn);
+  void offer(const state::Request& request, const state::RequestTag& tag, const state::Transaction& txn, Bytes encoded);
   void refuse(const state::Request& request, const state::RequestTag& tag, const state::Refusal& refusal);
   // A request was evaluated: if it was the return of a client, that is granted from here on (M7).
   void note_return(const state::Request& request, const Evaluated& evaluated);

@@ -34,6 +34,29 @@ TEST_F(ProposerInSlices, ALongMultiTakesSeveralTurnsAndKeepsItsPlace) {
   EXPECT_EQ(service.get("/0", {})->data, "data");
 }
 
+TEST_F(ProposerInSlices, AForwardedMultiIsDecodedInSlicesAndRefusedIfItsEndIsMalformed) {
+  begin();
+  settle();
+  state::MultiRequest multi;
+  for (int i = 0; i < 300; ++i)
+    multi.ops.emplace_back(std::get<state::CreateRequest>(create("/" + std::to_string(i), "data").body));
+  Forward forward = from_peer(1, {{.body = multi}, {.body = multi}, create("/299/child", "")});
+  forward.items.front().body.remove_suffix(1);
+  proposer.take(kPeer, forward);
+  bodies.clear();
+  int turns_to_refusal = 0;
+  for (int turn = 0; turn < 500; ++turn) {
+    left = 10'000;
+    proposer.on_tick();
+    settle();
+    turns_to_refusal += answers.empty() ? 1 : 0;
+  }
+  EXPECT_GT(turns_to_refusal, 10);
+  ASSERT_EQ(answers.size(), 1U);
+  EXPECT_EQ(code(0), Code::bad_arguments);
+  EXPECT_TRUE(service.exists("/299/child"));
+}
+
 TEST_F(ProposerTest, OnlyItsOwnerKeepsASessionAlive) {
   begin();
   proposer.take(kPeer, from_peer(1, {open_session(SessionId(5), 1000), open_session(SessionId(6), 1000)}));

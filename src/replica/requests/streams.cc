@@ -60,7 +60,9 @@ void Streams::take(ReplicaId from, const wire::peer::Forward& forward, const Ans
   if (!again.items.empty()) answer_again(std::move(again));
 
   for (const wire::peer::Forward::Item& forwarded : std::span(forward.items).subspan(repeated)) {
-    auto request = forwarded.kind == ForwardKind::request ? state::decode_request(forwarded.body) : state::Request();
+    std::shared_ptr<state::UnreadOperations> unread;
+    auto request =
+        forwarded.kind == ForwardKind::request ? state::decode_request(forwarded.body, &unread) : state::Request();
     if (!request) {
       return log::warning("replica", "ignoring a malformed request forwarded by a peer",
                           {{"peer", name_of(from)}, {"reason", request.error().message}});
@@ -68,7 +70,8 @@ void Streams::take(ReplicaId from, const wire::peer::Forward& forward, const Ans
     origin->sequence_of.insert_or_assign(origin->sequence_of.end(), forwarded.number, origin->next_sequence++);
     handle({.kind = forwarded.kind,
             .tag = {.replica = from, .incarnation = forward.incarnation, .number = forwarded.number},
-            .request = *std::move(request)});
+            .request = *std::move(request),
+            .unread = std::move(unread)});
   }
 }
 

@@ -6,6 +6,7 @@
 
 #include "base/ids.h"
 #include "base/time.h"
+#include "state/txn/in_parts.h"
 #include "state/txn/request.h"
 #include "state/txn/transaction.h"
 #include "wire/peer/request_messages.h"
@@ -20,6 +21,7 @@ struct TakenRequest {
   // A request of this replica's own clients is shared with the forwarder, because a large one takes long to copy. It
   // then stands in for `request`. Held requests are always copies.
   std::shared_ptr<const state::Request> shared = nullptr;
+  std::shared_ptr<state::UnreadOperations> unread = nullptr;  // of a long multi that another replica has forwarded
 
   const state::Request& get() const { return shared != nullptr ? *shared : request; }
 };

@@ -4,15 +4,12 @@
 #include <memory>
 #include <utility>
 
-#include "state/txn/bytes_bound.h"
-
 namespace conclave::state {
 namespace {
 
 constexpr char kBatchMark = 3;  // A transaction begins with its version, which is 1 or 2.
 constexpr size_t kBatchLengthBytes = sizeof(uint32_t);
 constexpr size_t kBatchBufferBytes = (64 << 10) - 1;
-constexpr size_t kManyFacts = 10'000;
 constexpr size_t kCopiedBatchBytesMax = 2 << 20;
 
 BytesView payload_in(BytesView batch, size_t transactions) {
@@ -27,7 +24,6 @@ size_t BatchWriter::add(const Transaction& txn, size_t transactions_max, std::ve
     buffer_.assign(1, kBatchMark);
   }
   const size_t start = buffer_.size();
-  if (txn.facts.size() > kManyFacts) buffer_.reserve(start + bytes_bound(txn));  // Growing would copy it many times.
   encode(txn, &buffer_.append(kBatchLengthBytes, '\0'));
   const size_t bytes = buffer_.size() - start - kBatchLengthBytes;
   put_fixed(buffer_.data() + start, static_cast<uint32_t>(bytes));

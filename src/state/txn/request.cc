@@ -6,6 +6,7 @@
 #include "base/codec/text.h"
 #include "commit/record.h"
 #include "state/txn/codec_parts.h"
+#include "state/txn/in_parts.h"
 
 namespace conclave::state {
 namespace {
@@ -216,34 +217,42 @@ ReapUnopenedRequest get_reap_unopened(Decoder& in) {
   return r;
 }
 
-MultiRequest get_multi(Decoder& in) {
+void add_operation(Decoder& in, MultiRequest& r) {
+  const auto tag = static_cast<Tag>(in.u8());
+  switch (tag) {
+    case Tag::create:
+    case Tag::create_null:
+    case Tag::create_inheriting:
+    case Tag::create_null_inheriting:
+      r.ops.emplace_back(get_create(in, tag));
+      break;
+    case Tag::remove:
+      r.ops.emplace_back(get_delete(in));
+      break;
+    case Tag::set_data:
+      r.ops.emplace_back(get_set_data(in, false));
+      break;
+    case Tag::set_data_null:
+      r.ops.emplace_back(get_set_data(in, true));
+      break;
+    case Tag::check:
+      r.ops.emplace_back(get_check(in));
+      break;
+    default:
+      in.fault();
+  }
+}
+
+// With `unread`, the multi must be the last thing in the input.
+MultiRequest get_multi(Decoder& in, std::shared_ptr<UnreadOperations>* unread = nullptr) {
+  constexpr size_t kOperationsReadAtOnce = 100;
   MultiRequest r;
   const size_t n = in.count(3);
-  for (size_t i = 0; i < n && in.ok(); ++i) {
-    const auto tag = static_cast<Tag>(in.u8());
-    switch (tag) {
-      case Tag::create:
-      case Tag::create_null:
-      case Tag::create_inheriting:
-      case Tag::create_null_inheriting:
-        r.ops.emplace_back(get_create(in, tag));
-        break;
-      case Tag::remove:
-        r.ops.emplace_back(get_delete(in));
-        break;
-      case Tag::set_data:
-        r.ops.emplace_back(get_set_data(in, false));
-        break;
-      case Tag::set_data_null:
-        r.ops.emplace_back(get_set_data(in, true));
-        break;
-      case Tag::check:
-        r.ops.emplace_back(get_check(in));
-        break;
-      default:
-        in.fault();
-    }
+  if (unread != nullptr && n > kOperationsReadAtOnce) {
+    *unread = std::make_shared<UnreadOperations>(in.raw(in.rest().size()), n);
+    return r;
   }
+  while (r.ops.size() < n && in.ok()) add_operation(in, r);
   return r;
 }
 
@@ -280,7 +289,7 @@ DecideRequest get_decide(Decoder& in) {
   return r;
 }
 
-RequestBody get_body(Decoder& in) {
+RequestBody get_body(Decoder& in, std::shared_ptr<UnreadOperations>* unread) {
   const auto tag = static_cast<Tag>(in.u8());
   switch (tag) {
     case Tag::epoch_start:
@@ -318,7 +327,7 @@ RequestBody get_body(Decoder& in) {
     case Tag::end_lock_delay:
       return get_end_lock_delay(in);
     case Tag::multi:
-      return get_multi(in);
+      return get_multi(in, unread);
     case Tag::reap:
       return ReapRequest{in.string()};
     case Tag::reap_unopened:
@@ -401,7 +410,22 @@ BytesView keys_request_in(BytesView request) {
   return is_plain && static_cast<codec::Tag>(in.u8()) == codec::Tag::keys ? in.bytes() : BytesView();
 }
 
+Result<bool> UnreadOperations::read_into(MultiRequest& multi, Budget& budget) {
+  Decoder in(BytesView(encoded_).substr(offset_));
+  multi.ops.reserve(count_);
+  for (; multi.ops.size() < count_ && in.ok(); budget.spend(cost::kUpdate / 2)) {
+    if (budget.is_spent()) return offset_ = encoded_.size() - in.rest().size(), false;
+    add_operation(in, multi);
+  }
+  if (!in.done()) return fail(ErrorKind::corrupt, fmt::format("request: malformed multi of {} operations", count_));
+  return true;
+}
+
 Result<Request> decode_request(BytesView in) {
+  return decode_request(in, nullptr);
+}
+
+Result<Request> decode_request(BytesView in, std::shared_ptr<UnreadOperations>* unread) {
   Decoder decoder(in);
   const uint8_t version = decoder.u8();
   if (decoder.ok() && version != codec::kVersion && version != codec::kVersionWithParts)
@@ -423,7 +447,7 @@ Result<Request> decode_request(BytesView in) {
     if ((parts & codec::kGuard) != 0) request.guard = get_guard(decoder);
     if ((parts & codec::kCall) != 0) request.call = codec::get_call(decoder);
   }
-  request.body = get_body(decoder);
+  request.body = get_body(decoder, unread);
   auto* resume = std::get_if<ResumeSessionRequest>(&request.body);
   if (resume != nullptr && !request.identities.empty() && request.identities.back().scheme == codec::kTimeoutName) {
     resume->timeout_ms = codec::get_timeout(decoder, request.identities.back().id);

@@ -6,6 +6,7 @@
 #include "base/crypto/secret.h"
 #include "state/keys/fact.h"
 #include "state/txn/codec_parts.h"
+#include "state/txn/in_parts.h"
 
 namespace conclave::state {
 namespace {
@@ -262,6 +263,20 @@ void take_timeout(Decoder& in, Transaction* txn) {
   txn->multi = false;
 }
 
+void put_head(Encoder& encoder, const Transaction& txn, bool is_multi, size_t facts) {
+  const bool numbered = txn.call.number != 0;
+  encoder.u8(numbered ? codec::kVersionWithParts : codec::kVersion);
+  encoder.fixed(txn.zxid.value);
+  encoder.zigzag(txn.time_ms);
+  codec::put(encoder, txn.session);
+  encoder.u8(txn.origin.replica.value);
+  encoder.fixed(txn.origin.incarnation);
+  encoder.varint(txn.origin.number);
+  if (numbered) codec::put(encoder, txn.call);
+  encoder.boolean(is_multi);
+  encoder.varint(facts);
+}
+
 // Returns the number of facts that follow.
 [[gnu::always_inline]] inline Result<size_t> get_head(Decoder& decoder, Transaction& txn) {
   const uint8_t version = decoder.u8();
@@ -292,21 +307,21 @@ void encode(const Transaction& txn, Bytes* out) {
   constexpr size_t kManyFacts = 1000, kUsualFactBytes = 64;
   if (txn.facts.size() > kManyFacts) out->reserve(out->size() + txn.facts.size() * kUsualFactBytes);
   Encoder encoder(out);
-  const bool numbered = txn.call.number != 0;
-  encoder.u8(numbered ? codec::kVersionWithParts : codec::kVersion);
-  encoder.fixed(txn.zxid.value);
-  encoder.zigzag(txn.time_ms);
-  codec::put(encoder, txn.session);
-  encoder.u8(txn.origin.replica.value);
-  encoder.fixed(txn.origin.incarnation);
-  encoder.varint(txn.origin.number);
-  if (numbered) codec::put(encoder, txn.call);
   const auto* move = txn.facts.size() == 1 ? std::get_if<MoveSessionTxn>(&txn.facts.front()) : nullptr;
   const bool sets_timeout = move != nullptr && move->timeout_ms != 0;
-  encoder.boolean(txn.multi || sets_timeout);
-  encoder.varint(txn.facts.size() + (sets_timeout ? 1 : 0));
+  put_head(encoder, txn, txn.multi || sets_timeout, txn.facts.size() + (sets_timeout ? 1 : 0));
   for (const FactBody& fact : txn.facts) std::visit(Writer{encoder}, fact);
   if (sets_timeout) Writer{encoder}(CheckTxn{timeout_path(move->timeout_ms)});
+}
+
+void encode_multi_head(const Transaction& txn, size_t facts, Bytes* out) {
+  Encoder encoder(out);
+  put_head(encoder, txn, /*is_multi=*/true, facts);
+}
+
+void encode_fact(const FactBody& fact, Bytes* out) {
+  Encoder encoder(out);
+  std::visit(Writer{encoder}, fact);
 }
 
 Result<Transaction> decode_transaction(BytesView in) {

@@ -10,6 +10,7 @@
 #include "base/plant.h"
 #include "state/keys/planner/planner.h"
 #include "state/service/evaluate/failures.h"
+#include "state/service/evaluate/long_multi.h"
 #include "state/service/evaluate/overlay.h"
 #include "state/service/evaluate/planner.h"
 #include "state/service/evaluate/promises.h"
@@ -20,8 +21,6 @@
 
 namespace conclave::state {
 namespace {
-
-constexpr size_t kOperationCost = 3 * cost::kUpdate / 2;
 
 // Or their locks. Not so the facts of sessions: what these delete and release nobody caches.
 bool changes_nodes(const Transaction& txn) {
@@ -71,15 +70,6 @@ struct Evaluator::Impl {
   keys::Planner keys_planner;
   const keys::Quotas& key_quotas;
   Bytes cell_record;  // as it will be
-
-  // A multi that is evaluated over several turns. Its edits of the overlay stay open meanwhile.
-  struct LongMulti {
-    const MultiRequest::Op* ops;
-    Request asker;  // without the body
-    Transaction txn;
-    std::optional<Planner> planner = {};
-    std::optional<Refusal> refusal = {};  // It is returned when the edits are undone.
-  };
   std::unique_ptr<LongMulti> long_multi;
   Discarded& garbage;
 
@@ -226,8 +216,9 @@ struct Evaluator::Impl {
       // Multis must not add records faster than tidy() drops them.
       if (!overlay.drop_some(*budget)) return NotAdmitted{.is_unfinished = true};
       if (std::cmp_greater((multi.ops.size() - 1) * kOperationCost, budget->left())) {
-        const bool may_begin = context->continues && garbage.free_some(*budget);
-        return may_begin ? begin_long_multi(multi, std::move(txn)) : NotAdmitted{.is_unfinished = true};
+        if (!context->continues || !garbage.free_some(*budget)) return NotAdmitted{.is_unfinished = true};
+        long_multi = std::make_unique<LongMulti>(*request_now, std::move(txn), overlay, settings);
+        return continue_long_multi(multi);
       }
       budget->spend(multi.ops.size() * kOperationCost);
     }
@@ -243,31 +234,20 @@ struct Evaluator::Impl {
     return propose(std::move(txn));
   }
 
-  Result begin_long_multi(const MultiRequest& multi, Transaction txn) {
-    long_multi.reset(new LongMulti{.ops = multi.ops.data(),
-                                   .asker = {.session = request_now->session, .identities = request_now->identities},
-                                   .txn = std::move(txn)});
-    long_multi->planner.emplace(overlay, settings, long_multi->asker, long_multi->txn);
-    long_multi->txn.facts.reserve(multi.ops.size());
-    overlay.begin();
-    overlay.reserve(multi.ops.size() + 1);
-    return continue_long_multi(multi);
-  }
-
   Result continue_long_multi(const MultiRequest& multi) {
     Budget& budget = *context->budget;
-    std::vector<FactBody>& facts = long_multi->txn.facts;
     std::optional<Refusal>& refusal = long_multi->refusal;
-    for (; !refusal && facts.size() < multi.ops.size(); budget.spend(kOperationCost)) {
-      if (budget.is_spent()) return NotAdmitted{.is_unfinished = true};
-      auto fact = std::visit([&](const auto& op) { return long_multi->planner->plan(op); }, multi.ops[facts.size()]);
-      if (!fact) refusal = refuse(failed(multi, facts.size(), fact.error()));
-      if (fact) facts.push_back(std::move(*fact));
-    }
     if (!refusal) {
-      const Code code = check_limits(long_multi->txn, Code::bad_arguments);
-      if (code == Code::ok) return admit(std::move(std::exchange(long_multi, nullptr)->txn));
-      refusal = refuse(failed(multi, 0, code));
+      const auto is_planned = long_multi->plan_some(budget, settings.transaction_bytes_max);
+      if (is_planned && !*is_planned) return NotAdmitted{.is_unfinished = true};
+      const bool is_too_large = long_multi->encoded.size() > settings.transaction_bytes_max;
+      const Code code =
+          is_planned ? check_limits(long_multi->txn, is_too_large, Code::bad_arguments) : is_planned.error();
+      if (code == Code::ok) {
+        if (context->encoded != nullptr) *context->encoded = std::move(long_multi->encoded);
+        return admit(std::move(std::exchange(long_multi, nullptr)->txn));
+      }
+      refusal = refuse(failed(multi, is_planned ? 0 : long_multi->txn.facts.size(), code));
     }
     if (!overlay.undo_some(budget)) return NotAdmitted{.is_unfinished = true};
     budget.spend(multi.ops.size() * cost::kItem);  // Each operation has an outcome.
@@ -363,8 +343,8 @@ struct Evaluator::Impl {
     return refuse(failed(OpKind::none, code));
   }
 
-  Code check_limits(const Transaction& txn, Code if_too_large) {
-    if (too_large(txn, settings.transaction_bytes_max)) {
+  Code check_limits(const Transaction& txn, bool is_too_large, Code if_too_large) {
+    if (is_too_large) {
       log::info("state", "refused a request because its transaction is too large",
                 {{"bytes_max", settings.transaction_bytes_max}});
       return if_too_large;
@@ -377,7 +357,7 @@ struct Evaluator::Impl {
   }
 
   Result propose(Transaction&& txn, Code if_too_large = Code::bad_arguments) {
-    const Code code = check_limits(txn, if_too_large);
+    const Code code = check_limits(txn, too_large(txn, settings.transaction_bytes_max), if_too_large);
     if (code == Code::ok) return admit(std::move(txn));
     overlay.rollback();
     return refuse(failed(request_now->body, code));
@@ -426,7 +406,7 @@ std::variant<Transaction, Refusal, NotAdmitted> Evaluator::evaluate(const Reques
   impl_->context = &context;
   if (impl_->long_multi != nullptr) {
     const auto* const multi = std::get_if<MultiRequest>(&request.body);
-    if (context.continues && multi != nullptr && multi->ops.data() == impl_->long_multi->ops)
+    if (context.continues && multi != nullptr && impl_->long_multi->is_for(*multi))
       return impl_->continue_long_multi(*multi);
     impl_->abandon_long_multi();
   }

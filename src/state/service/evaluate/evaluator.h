@@ -80,6 +80,7 @@ struct EvaluateContext {
   keys::LeaseClock* lease_clock = nullptr;  // null: no time passes for the leases of the keyspace
   Budget* budget = nullptr;                 // for multis and searches in the keyspace; null: it is unlimited
   bool continues = false;
+  Bytes* encoded = nullptr;  // receives the encoded transaction of a multi that was evaluated in slices
 };
 
 class Evaluator {

@@ -79,8 +79,15 @@ class SlicedMulti : public ::testing::Test {
                                                            const std::function<void(int)>& between) {
     for (int step = 0;; ++step) {
       Budget budget(1);
-      auto result = sliced.evaluator->evaluate(
-          request, {.time_ms = sliced.now_ms, .origin = sliced.origin, .budget = &budget, .continues = step > 0});
+      Bytes encoded;
+      auto result = sliced.evaluator->evaluate(request, {.time_ms = sliced.now_ms,
+                                                         .origin = sliced.origin,
+                                                         .budget = &budget,
+                                                         .continues = step > 0,
+                                                         .encoded = &encoded});
+      if (const auto* const txn = std::get_if<Transaction>(&result)) {
+        EXPECT_EQ(encoded, bytes_of(*txn));
+      }
       if (!std::holds_alternative<NotAdmitted>(result)) {
         EXPECT_GE(step, 12);
         return result;
