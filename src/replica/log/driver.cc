@@ -119,7 +119,12 @@ env::Progress Driver::apply_one(const consensus::Entry& entry, Budget& budget) {
   CONCLAVE_ASSERT(entry.index == applied_.next());
   applied_ = entry.index;
   const consensus::Ballot before = std::exchange(applied_ballot_, entry.ballot);
+  const Instant began = world_.clock.now();
+  const int64_t granted = budget.left();
   const env::Progress progress = handler_.on_committed(entry, budget);
+  // The estimates leave out what the front ends do with an outcome, so at least half of the real time is charged.
+  const int64_t uncharged = (world_.clock.now() - began).us * 1000 / 2 - (granted - budget.left());
+  if (uncharged > 0) budget.spend(static_cast<size_t>(uncharged));
   if (progress != env::Progress::done) {
     applied_ = applied_.prev();
     applied_ballot_ = before;

@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "env/testing/fakes.h"
 #include "sim/world/world.h"
 #include "wire/peer/engine_message.h"
 
@@ -78,6 +79,7 @@ class DriverTest : public testing::Test, public DriverHandler {
  protected:
   env::Progress on_committed(const Entry& entry, Budget&) override {
     if (is_busy) return env::Progress::blocked;
+    clock.time = clock.time + time_to_apply;
     done.push_back("apply " + to_string(entry.index));
     return env::Progress::done;
   }
@@ -104,7 +106,7 @@ class DriverTest : public testing::Test, public DriverHandler {
   }
   env::World with_noted_peers() {
     const env::World sim = simulated.host(1).env();
-    return {.clock = sim.clock,
+    return {.clock = clock,
             .executor = sim.executor,
             .journal_worker = sim.journal_worker,
             .snapshot_worker = sim.snapshot_worker,
@@ -117,6 +119,8 @@ class DriverTest : public testing::Test, public DriverHandler {
   }
 
   sim::World simulated{1};
+  env::FakeClock clock;
+  Duration time_to_apply{0};
   NotedPeers peers;
   env::World world = with_noted_peers();
   std::deque<Output> script;
@@ -166,6 +170,14 @@ TEST_F(DriverTest, D2_EntriesAreAppliedInOrderAndTheRoleIsToldAfterThem) {
   tick(std::move(output));
   EXPECT_THAT(done, ElementsAre("apply 1", "apply 2", "read", "role"));
   EXPECT_THAT(told, ElementsAre("applied 2"));
+  EXPECT_EQ(driver.applied(), Index(2));
+}
+
+TEST_F(DriverTest, TheClockLimitsApplyingIfNothingIsCharged) {
+  time_to_apply = Duration::millis(20);
+  tick({.committed = {entry(1), entry(2)}});
+  EXPECT_THAT(done, ElementsAre("apply 1"));
+  simulated.run_for(Duration::seconds(1));
   EXPECT_EQ(driver.applied(), Index(2));
 }
 
