@@ -279,7 +279,7 @@ env::Progress Replica::on_committed(const consensus::Entry& entry, Budget& budge
   return env::Progress::done;
 }
 
-bool Replica::on_applied(const state::Applied& applied, size_t bytes, Index complete) {
+bool Replica::on_applied(state::Applied& applied, size_t bytes, Index complete) {
   if (CONCLAVE_PLANT(reply_before_event)) requests_.complete(applied, complete);
   for (ReplicaObserver* observer : observers_) observer->on_applied(applied);
   requests_.on_applied(applied, complete, bytes);

@@ -131,7 +131,7 @@ class Replica final : public ReplicaPort,
 
   // EntryApplier::Listener
   bool needs_outcome(const state::RequestTag& origin) const override { return requests_.needs_outcome(origin); }
-  bool on_applied(const state::Applied& applied, size_t bytes, Index complete) override;
+  bool on_applied(state::Applied& applied, size_t bytes, Index complete) override;
 
   // DriverHandler
   bool is_within_entry() const override { return applier_.is_within_entry(); }

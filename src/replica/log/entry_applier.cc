@@ -79,11 +79,15 @@ bool EntryApplier::finish_transaction(Index index) {
   constexpr size_t kFreedAtOnce = 1000;
   state::Transaction& txn = *transaction_->result();
   const bool needs_outcome = listener_ != nullptr && listener_->needs_outcome(txn.origin);
-  const state::Applied applied = service_.apply(txn, needs_outcome ? state::Outcomes::all : state::Outcomes::essential);
+  state::Applied applied = service_.apply(txn, needs_outcome ? state::Outcomes::all : state::Outcomes::essential);
   const bool may_continue =
       listener_ == nullptr || applied.skipped ||
       listener_->on_applied(applied, transaction_bytes_, batch_.rest().empty() ? index : index.prev());
-  if (txn.facts.size() > kFreedAtOnce) service_.discarded().take(txn.facts);
+  if (txn.facts.size() > kFreedAtOnce) {
+    service_.discarded().take(txn.facts);
+    service_.discarded().take(applied.events);
+    service_.discarded().take(applied.outcome.ops);
+  }
   return may_continue;
 }
 

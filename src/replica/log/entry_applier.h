@@ -20,8 +20,8 @@ class EntryApplier {
     virtual ~Listener() = default;
     virtual bool needs_outcome(const state::RequestTag& origin) const = 0;
     // `bytes` is the size of the transaction, and `complete` the last entry that is wholly applied. Returns false if
-    // the next transaction has to wait.
-    virtual bool on_applied(const state::Applied& applied, size_t bytes, Index complete) = 0;
+    // the next transaction has to wait. It may take the outcome.
+    virtual bool on_applied(state::Applied& applied, size_t bytes, Index complete) = 0;
   };
 
   explicit EntryApplier(state::Service& service, Listener* listener = nullptr)

@@ -66,7 +66,7 @@ TEST(Batches, AMultiThatExceedsATurnDoesNotWaitForATick) {
 TEST(EntryApplier, ReportsAnIndexOnlyWithTheLastTransactionOfItsEntry) {
   struct Recorder final : EntryApplier::Listener {
     bool needs_outcome(const state::RequestTag&) const override { return false; }
-    bool on_applied(const state::Applied&, size_t, Index index) override { return seen.push_back(index.value), false; }
+    bool on_applied(state::Applied&, size_t, Index index) override { return seen.push_back(index.value), false; }
     std::vector<uint64_t> seen;
   } recorder;
   state::BatchWriter writer;

@@ -69,14 +69,14 @@ void Forwarder::try_open(Epoch applied_epoch, Instant now) {
   }
 }
 
-void Forwarder::on_applied(const state::Applied& applied, Index index, Instant now) {
+void Forwarder::on_applied(state::Applied& applied, Index index, Instant now) {
   if (applied.skipped) return;
   if (applied.zxid.epoch() != applied_epoch_) try_open(applied.zxid.epoch(), now);
   if (applied.origin.replica == self_ && applied.origin.incarnation == incarnation_) {
     const uint64_t number = applied.origin.number;
     if (const Pending* pending = find(number)) {
       give_up_before(number, pending->request, applied.outcome.code);
-      finish(number, {.outcome = applied.outcome, .zxid = applied.zxid});
+      finish(number, {.outcome = std::exchange(applied.outcome, {}), .zxid = applied.zxid});
     }
   }
   complete_ready(applied.zxid, index);

@@ -54,8 +54,9 @@ class Forwarder {
 
   // The present master and its epoch; 0 when unknown. Closes forwarding until that epoch has begun here.
   void on_master(ReplicaId master, Epoch epoch);
-  // Completes the request of `applied`, if it is ours, and opens the epoch if this is its first transaction.
-  void on_applied(const state::Applied& applied, Index index, Instant now);
+  // Completes the request of `applied`, if it is ours, and opens the epoch if this is its first transaction. The
+  // outcome moves into the reply.
+  void on_applied(state::Applied& applied, Index index, Instant now);
   void on_answers(wire::peer::Answers answers);
   // The connection to the master broke and is back, or the oldest request was not answered for `retry`: go back.
   void on_connected(ReplicaId peer, Instant now);

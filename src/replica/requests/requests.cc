@@ -150,7 +150,7 @@ bool Requests::may_checkpoint_leases() const {
 
 // --- what the log says
 
-void Requests::on_applied(const state::Applied& applied, Index index, size_t txn_bytes) {
+void Requests::on_applied(state::Applied& applied, Index index, size_t txn_bytes) {
   if (leads()) {
     proposals_.add(txn_bytes);
     if (roster_.has_left(applied.origin.replica)) answer_who_left(applied, driver_.applied());

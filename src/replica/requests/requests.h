@@ -57,9 +57,9 @@ class Requests final : public env::PeerReceiver, private ProposerPorts, private 
     return origin.replica == self_ || (leads() && roster_.has_left(origin.replica));
   }
   // `index` is the last entry that is wholly applied. `txn_bytes`: of the transaction, as the log has it.
-  void on_applied(const state::Applied& applied, Index index, size_t txn_bytes);
+  void on_applied(state::Applied& applied, Index index, size_t txn_bytes);
   // Completes the request of a transaction, if it is ours.
-  void complete(const state::Applied& applied, Index index) { forwarder_.on_applied(applied, index, flushed_at_); }
+  void complete(state::Applied& applied, Index index) { forwarder_.on_applied(applied, index, flushed_at_); }
   // An entry with members was applied; `changed`: they count now.
   void on_members(bool changed);
   void on_state_replaced() { forwarder_.on_state_replaced(service_.last_zxid(), world_.clock.now()); }

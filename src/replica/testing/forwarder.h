@@ -48,7 +48,8 @@ class ForwarderTest : public testing::Test, public ForwarderPorts {
   void epoch_begins(uint32_t epoch) { apply(Zxid(Epoch(epoch), 1), 0); }
   void apply(Zxid zxid, uint64_t number, uint64_t incarnation = kIncarnation) {
     applied = zxid;
-    forwarder.on_applied({.zxid = zxid, .origin = {kSelf, incarnation, number}}, Index(++index), now);
+    state::Applied transaction{.zxid = zxid, .origin = {kSelf, incarnation, number}};
+    forwarder.on_applied(transaction, Index(++index), now);
   }
   void flush() { forwarder.flush(applied, Index(index), now); }
   Answers refusal(uint32_t epoch, uint64_t number, Zxid after) {
