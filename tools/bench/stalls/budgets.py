@@ -30,7 +30,7 @@ SIZE, TENANTS = 200_000, 10_000
 BURST_S = 1  # Then the client leaves, and abandons the requests that are still open.
 ATTEMPTS = 3  # Other programs on the machine inflate CPU time, but a missing estimate shows in every attempt.
 ESTIMATE_FACTOR = 4
-FREE_MS, FREE_MS_PER_REQUEST = 8, 0.5  # for the network and for short requests, which the clock limits
+FREE_MS = 8  # for the ticks of the replica and the measurement itself
 OVERRUN_MS_MAX, OVERRUN_SHARE_MAX = 10, 0.01
 NUMBERS = itertools.count(1_000_000, 1000)
 
@@ -51,10 +51,10 @@ class Work(NamedTuple):
     def since(self, earlier: "Work") -> "Work":
         return Work(*(now - then for now, then in zip(self, earlier)))
 
-    def fault(self, requests: int, one_step_ms: float) -> str:
-        if self.overrun_ms > OVERRUN_MS_MAX + OVERRUN_SHARE_MAX * self.cpu_ms + one_step_ms * requests:
+    def fault(self, requests: int, sample: Sample) -> str:
+        if self.overrun_ms > OVERRUN_MS_MAX + OVERRUN_SHARE_MAX * self.cpu_ms + sample.one_step_ms * requests:
             return "long turns"
-        allowed_ms = ESTIMATE_FACTOR * self.charged_ms + FREE_MS + FREE_MS_PER_REQUEST * requests
+        allowed_ms = ESTIMATE_FACTOR * self.charged_ms + FREE_MS + sample.short_ms * requests
         return "uncharged work" if self.cpu_ms > allowed_ms else ""
 
 
@@ -98,7 +98,7 @@ def measure(cell: Conclave, protocol: str, sample: Sample, count: int) -> Work:
     requests = [*map(sample.request, numbers)]
     with client_type(cell.port(port, 1)) as client:
         for steps in zip(*map(sample.before, numbers)):
-            failures = [*client.send([*steps])]
+            failures = [*client.send([*dict.fromkeys(steps)])]
             expect(not failures[0], f"the preparation failed: {failures[0]}")
         before = work_when_idle(cell)
         if count == 1:
@@ -115,7 +115,7 @@ def check(cell: Conclave, protocol: str, sample: Sample, count: int) -> bool:
     try:
         for _ in range(ATTEMPTS):
             work = measure(cell, protocol, sample, count)
-            if not (fault := work.fault(count, sample.one_step_ms)):
+            if not (fault := work.fault(count, sample)):
                 break
     except (Failed, OSError) as error:
         print(label, "FAILED:", describe(error), flush=True)

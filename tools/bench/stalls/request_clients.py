@@ -1,6 +1,7 @@
 """One interface to all protocols, for budgets.py: send requests at once, and yield for each why it failed, or ""."""
 import contextlib
 import json
+import re
 import socket
 import urllib.request
 from collections.abc import Iterator
@@ -118,6 +119,8 @@ class HttpClient(WordClient):
 
 
 class ConsoleClient(HttpClient):
+    last_trace = b""
+
     def __init__(self, port: int) -> None:
         super().__init__(port)
         login = urllib.request.Request(f"http://{HOST}:{port}/v1/login", LOGIN, {"Content-Type": "application/json"})
@@ -130,6 +133,14 @@ class ConsoleClient(HttpClient):
 
         self.token = wait_for(log_in, WAIT_S, "a login to the console", 0.2)
         self.callback(self.log_out)
+
+    def encode(self, kind: str, body: bytes) -> bytes:
+        return super().encode(kind, body.replace(b"follow=LAST", b"follow=" + self.last_trace))
+
+    def failure(self, answer: bytes) -> str:
+        if started := re.search(rb'{"follow":(\d+)}', answer):
+            self.last_trace = started[1]
+        return super().failure(answer)
 
     def log_out(self) -> None:
         with contextlib.suppress(OSError), connect(self.port, WAIT_S) as connection:

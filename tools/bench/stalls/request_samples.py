@@ -24,6 +24,7 @@ class Sample(NamedTuple):
     before: Callable[[int], list[Step]] = lambda _: []  # requests that are not measured
     is_refused: bool = False
     burst: int = 1000
+    short_ms: float = 0.5  # for each request: the network and other short steps, which the clock limits
     one_step_ms: float = 0  # for each request, if docs/internals/design/limits.md lists work of it that is not sliced
 
     def request(self, number: int) -> Step:
@@ -205,11 +206,12 @@ HTTP = [
                                              "leases", "watches")),
     Sample("GET /v1/registry", is_refused=True),
     *(Sample(f"GET /v1/{path}", b"find=nothing") for path in ("sessions", "locks", "keys")),
-    *(Sample(f"GET /v1/{path}", b"path=/big") for path in ("nodes", "node")),
+    Sample("GET /v1/node", b"path=/big"),
+    Sample("GET /v1/nodes", b"path=/big", short_ms=4),  # The console sends two short reads for each of 200 children.
     Sample("GET /v1/key", b"key=L2JpZy8wMDAwMDAwMDA%3D"),
     Sample("GET /v1/lease", b"id=1"),
     Sample("POST /v1/follow", b"{}"),
-    Sample("GET /v1/follow", b"follow=1"),
+    Sample("GET /v1/follow", b"follow=LAST", lambda n: [("POST /v1/follow", b"{}")]),
     Sample("POST /v1/change", lambda n: b'{"what": "create", "path": "%s"}' % name(n)),
     Sample("POST /v1/logout", b"{}"),
     Sample("POST /v1/login", LOGIN),
