@@ -10,19 +10,30 @@ include the kernel's work. With the same program on both sides, the ratios show 
 import argparse
 import concurrent.futures
 import contextlib
+import math
 import pathlib
 import statistics
 import subprocess
 import sys
 import tempfile
+from collections.abc import Sequence
 
 from harness.cell import EnsembleError
 from harness.relayed_cell import RelayedCell
 from loads import ALLOCATIONS, COPIED, LOADS, Figures, Load
 
+ERROR_MAX = 0.04
+ROUNDS_FACTOR_MAX = 8
 
-def measure(load: Load, arguments: argparse.Namespace, variables: dict[str, str]) -> list[list[Figures]]:
-    """Returns the figures of both builds for each round, after one to warm up."""
+
+def error_of(figure: str, rounds: list[list[Figures]]) -> float:
+    """Returns twice the standard error of the ratio."""
+    return 2 * statistics.stdev(first[figure] / second[figure] for first, second in rounds) / math.sqrt(len(rounds))
+
+
+def measure(load: Load, figures: Sequence[str], arguments: argparse.Namespace,
+            variables: dict[str, str]) -> list[list[Figures]]:
+    """Returns the figures of both builds for each round, after one to warm up. A noisy load gets more rounds."""
     settings = {"conclave.network.threads": load.network_threads}
     with contextlib.ExitStack() as stack, concurrent.futures.ThreadPoolExecutor() as pool:
         cells = [stack.enter_context(RelayedCell(relayed=False, binary=program, settings=settings, variables=variables))
@@ -30,14 +41,18 @@ def measure(load: Load, arguments: argparse.Namespace, variables: dict[str, str]
         for cell in cells:
             cell.begin()
         runs = [stack.enter_context(contextlib.closing(load.run(cell, arguments.seconds))) for cell in cells]
-        rounds = [list(pool.map(lambda run: run.send(None), runs)) for _ in range(1 + arguments.rounds)]
+        rounds = []
+        for count in range(1 + ROUNDS_FACTOR_MAX * arguments.rounds):
+            rounds.append(list(pool.map(lambda run: run.send(None), runs)))
+            if count >= arguments.rounds and all(error_of(figure, rounds[1:]) <= ERROR_MAX for figure in figures):
+                break
     return rounds[1:]
 
 
 def row(load: Load, figure: str, rounds: list[list[Figures]]) -> str:
-    """Means are used because snapshots make some rounds more expensive. The error is twice the standard error."""
+    """Means are used because snapshots make some rounds more expensive."""
     own, baseline = (statistics.mean(both[side][figure] for both in rounds) for side in (0, 1))
-    error = 2 * statistics.stdev(first[figure] / second[figure] for first, second in rounds) / len(rounds) ** 0.5
+    error = error_of(figure, rounds)
     return f"| {load.title} | {figure} | {own:,.1f} | {baseline:,.1f} | {own / baseline:.2f} ± {error:.2f} |"
 
 
@@ -60,7 +75,7 @@ def parse() -> argparse.Namespace:
     parser.add_argument("--baseline", type=program, required=True, metavar="PROGRAM", help="the build to compare with")
     parser.add_argument("--counts", action="store_true", help="count copied bytes and allocations instead of time")
     parser.add_argument("--loads", type=lambda text: text.split(","), default=list(LOADS), help=",".join(LOADS))
-    parser.add_argument("--rounds", type=int, default=20, help="the table shows their means (%(default)s)")
+    parser.add_argument("--rounds", type=int, default=20, help="the least number of rounds (%(default)s)")
     parser.add_argument("--seconds", type=float, default=1.5, help="length of one round (%(default)s)")
     arguments = parser.parse_args()
     if unknown := set(arguments.loads) - set(LOADS):
@@ -76,8 +91,9 @@ def main() -> None:
     with tempfile.TemporaryDirectory() as directory:
         variables = counting_variables(directory) if arguments.counts else {}
         for load in (LOADS[name] for name in arguments.loads):
-            rounds = measure(load, arguments, variables)
-            for figure in (COPIED, ALLOCATIONS) if arguments.counts else load.times:
+            figures = (COPIED, ALLOCATIONS) if arguments.counts else load.times
+            rounds = measure(load, figures, arguments, variables)
+            for figure in figures:
                 print(row(load, figure, rounds), flush=True)
 
 
