@@ -280,7 +280,7 @@ env::Progress Replica::on_committed(const consensus::Entry& entry, Budget& budge
 }
 
 bool Replica::on_applied(state::Applied& applied, size_t bytes, Index complete) {
-  if (CONCLAVE_PLANT(reply_before_event)) requests_.complete(applied, complete);
+  if (CONCLAVE_PLANT(reply_before_event)) requests_.complete(*std::make_unique<state::Applied>(applied), complete);
   for (ReplicaObserver* observer : observers_) observer->on_applied(applied);
   requests_.on_applied(applied, complete, bytes);
   turns_.end_soon();

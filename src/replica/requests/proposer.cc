@@ -17,6 +17,7 @@ using wire::peer::ForwardKind;
 
 namespace {
 constexpr size_t kFactsOfferedAtOnce = 20'000;
+constexpr size_t kShrunkBytesMax = 2 << 20;
 constexpr Duration kDecisionPatience = Duration::seconds(60);  // of who waits for one about promised changes
 
 // A keep-alive that has come in time counts, although it has to wait for its answer.
@@ -105,7 +106,7 @@ void Proposer::decode_slice(TakenRequest&& taken) {
                   {.outcome = {.code = state::Code::bad_arguments, .ops = {}}, .after = evaluator_->last_proposed()});
   }
   if (*is_decoded) return taken.unread.reset(), evaluate(std::move(taken));
-  unfinished_ = std::move(taken);
+  backlog_.push_front(std::move(taken));  // Held requests that are released meanwhile must still go before it (M5).
   ports_.continue_later();
 }
 
@@ -175,6 +176,7 @@ void Proposer::offer(const state::Request& request, const state::RequestTag& tag
   if (encoded.empty()) {
     ports_.spend(static_cast<int64_t>(offers_.add(txn, per_entry_max)));  // about a nanosecond for each byte
   } else {
+    if (encoded.size() < kShrunkBytesMax) encoded.shrink_to_fit();  // Only the size of an entry is accounted for.
     offers_.add_encoded(std::move(encoded));
   }
   // Writing and sending so much needs a turn of its own.

@@ -57,6 +57,24 @@ TEST_F(ProposerInSlices, AForwardedMultiIsDecodedInSlicesAndRefusedIfItsEndIsMal
   EXPECT_TRUE(service.exists("/299/child"));
 }
 
+TEST_F(ProposerInSlices, M5_AMultiThatIsBeingDecodedStaysBehindAHeldWriteOfItsSession) {
+  left = 1'000'000;
+  begin();
+  proposer.take(kPeer, from_peer(1, {create("/a"), open_session(SessionId(7), 1000)}));
+  settle();
+  gate = [](const state::Transaction&) { return false; };
+  state::MultiRequest multi;
+  multi.ops.assign(300, state::SetDataRequest{.path = "/a", .data = "second"});
+  left = 10'000;
+  proposer.take(kPeer, from_peer(3, {set("/a", "first", -1, SessionId(7)), {.session = SessionId(7), .body = multi}}));
+  gate = nullptr;
+  left = 10'000'000;
+  proposer.release(tickets.at(0));
+  settle();
+  EXPECT_EQ(service.stat("/a", {})->version, 301);
+  EXPECT_EQ(service.get("/a", {})->data, "second");
+}
+
 TEST_F(ProposerTest, OnlyItsOwnerKeepsASessionAlive) {
   begin();
   proposer.take(kPeer, from_peer(1, {open_session(SessionId(5), 1000), open_session(SessionId(6), 1000)}));

@@ -413,9 +413,11 @@ BytesView keys_request_in(BytesView request) {
 Result<bool> UnreadOperations::read_into(MultiRequest& multi, Budget& budget) {
   Decoder in(BytesView(encoded_).substr(offset_));
   multi.ops.reserve(count_);
-  for (; multi.ops.size() < count_ && in.ok(); budget.spend(cost::kUpdate / 2)) {
-    if (budget.is_spent()) return offset_ = encoded_.size() - in.rest().size(), false;
+  while (multi.ops.size() < count_ && in.ok()) {
+    if (budget.is_spent()) return false;
     add_operation(in, multi);
+    const size_t start = std::exchange(offset_, encoded_.size() - in.rest().size());
+    budget.spend(cost::kUpdate / 2 + (offset_ - start) * cost::kByte);
   }
   if (!in.done()) return fail(ErrorKind::corrupt, fmt::format("request: malformed multi of {} operations", count_));
   return true;
