@@ -30,6 +30,8 @@ LongAnswers::~LongAnswers() = default;
 void LongAnswers::send(CallPtr call, LongAnswer answer) {
   if (answer.note.empty() && !has_room_for(*call)) return call->finish(api::Trouble::too_many_requests);
   call->has_outcome = true;
+  constexpr size_t kCostOfExtent = 25 * cost::kUpdate;  // The keys were counted to find the scratch space.
+  if (answer.scratch_bytes > 0) cell_.context().executor.jobs().charge(kCostOfExtent);
   if (answer.scratch_bytes <= kSmallScratchBytes) answer.bytes += std::exchange(answer.scratch_bytes, 0);
   bytes_ += answer.bytes += kJobBytes;
   const uint64_t number = ++last_number_;

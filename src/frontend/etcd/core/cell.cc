@@ -156,8 +156,9 @@ void Cell::sync_gathered() {
 void Cell::run_soon(size_t request_bytes, Task task) {
   env::Jobs& jobs = context_.executor.jobs();
   if (due_.empty() && jobs.left_in(env::Lane::events) > 0) {
-    jobs.charge(env::Lane::events, static_cast<int64_t>(cost_of_answer(request_bytes)));
-    return task();
+    jobs.within_lane(env::Lane::events,
+                     [&](Budget& budget) { return budget.spend(cost_of_answer(request_bytes)), task(), true; });
+    return;
   }
   due_.emplace_back(cost_of_answer(request_bytes), std::move(task));
   job_.wake();

@@ -60,10 +60,8 @@ size_t Range::scratch_bytes() const {
   constexpr size_t kBytesInTree = 12;
   if (sorted_ == nullptr) return 0;
   if (has_selected_) return sorted_->versions.size() * kBytesInTree;
-  // Thousands of ranges may begin in one turn, so only those that have already done more work than that get an extent.
-  constexpr int64_t kKeysWorthAnExtent = 200;
-  const size_t keys =
-      response_->count > kKeysWorthAnExtent ? keyspace_.extent(span_of(request_)) : keyspace_.index_size();
+  // A transaction may have thousands of ranges that have not begun, and an extent takes too long for that.
+  const size_t keys = response_->count > 0 ? keyspace_.extent(span_of(request_)) : keyspace_.index_size();
   return std::min(limit_, keys) * kBytesInTree;
 }
 
