@@ -7,7 +7,7 @@ from pathlib import Path
 
 QUICK = "quick"  # ./dev test runs these, as an ordinary user and with few packages.
 FULL = "full"  # ./dev test --full adds these.
-ENGINES = "engines"  # ./dev test --long repeats tests on the other consensus engines, or with more samples.
+ENGINES = "engines"  # ./dev test --long runs slow cases, and repeats tests on the other engines or with more samples.
 LATENCY = "latency"  # ./dev test --long enforces the latency limits, one program at a time.
 RELEASES = "releases"  # ./dev test --long provides the programs of earlier releases.
 TIERS = (QUICK, FULL, ENGINES, LATENCY, RELEASES)
@@ -91,7 +91,8 @@ RUNS = {
                  Run(LATENCY, 300, "--kills 20"),
                  Run(LATENCY, 200, "--kills 10", engine="raft", threads=True),
                  Run(LATENCY, 120, "--kills 5", engine="zab")],
-    "faults": [Run(FULL, 300)],
+    "faults": [Run(FULL, 300),
+               Run(ENGINES, 300, only=("runs",))],
     "flow": [Run(FULL, 120, "--seconds 4")],
     "gateway": [Run(FULL, 300),
                 Run(LATENCY, 120, only=("refusals", "survives", "stops"))],
@@ -120,7 +121,8 @@ RUNS = {
     "migrate": [Run(FULL, 150)],
     "monitoring": [Run(FULL, 120),
                    Run(LATENCY, 60, only=("figures", "slow"))],
-    "outside": [Run(FULL, 300)],
+    "outside": [Run(FULL, 300),
+                Run(ENGINES, 600, only=("fetched",))],
     "page": [Run(FULL, 240)],
     "pages": [Run(FULL, 300)],
     "peer_tls": [Run(FULL, 150),
@@ -142,6 +144,7 @@ RUNS = {
                 Run(LATENCY, 100, engine="raft", threads=True)],
     "sasl": [Run(FULL, 100)],
     "scheduled_backup": [Run(FULL, 400),
+                         Run(ENGINES, 200, only=("under_faults",)),
                          Run(LATENCY, 100, only=("retention",))],
     "secure_clients": [Run(FULL, 200, threads=True)],
     "site": [Run(FULL, 150)],
