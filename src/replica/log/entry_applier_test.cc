@@ -55,7 +55,7 @@ TEST(Batches, NoSnapshotOrDigestIsOfAHalfAppliedEntry) {
 
 TEST(Batches, AMultiThatExceedsATurnDoesNotWaitForATick) {
   TestCell cell(3, 1);
-  Replica& replica = cell.at(cell.wait_for_master());
+  const Replica& replica = cell.at(cell.wait_for_master());
   const state::MultiRequest refused{.ops = {1100, state::CheckRequest{.path = "/missing"}}};
   const Instant began = cell.world.now();
   for (int n = 0; n < 20; ++n) ASSERT_TRUE(cell.write(replica.id(), {.body = refused}));

@@ -205,8 +205,8 @@ void write_multi(const std::vector<OpCode>& ops, const state::Outcome& outcome, 
 }
 
 const state::OpOutcome& part_of(const state::Outcome& outcome, size_t position) {
-  static const state::OpOutcome kNothing;
-  return position < outcome.ops.size() ? outcome.ops[position] : kNothing;
+  static const state::OpOutcome nothing;
+  return position < outcome.ops.size() ? outcome.ops[position] : nothing;
 }
 
 }  // namespace
@@ -238,11 +238,11 @@ void write_multi_result(OpCode op, const state::Outcome& outcome, size_t positio
 }
 
 size_t multi_result_bytes(OpCode op, const state::Outcome& outcome, size_t position) {
-  constexpr size_t kHeaderBytes = 9, kIntBytes = 4, kStatBytes = 68;
-  if (outcome.code != state::Code::ok) return kHeaderBytes + kIntBytes;
+  constexpr size_t kResultHeaderBytes = 9, kIntBytes = 4, kStatBytes = 68;
+  if (outcome.code != state::Code::ok) return kResultHeaderBytes + kIntBytes;
   const bool has_path = op == OpCode::create || op == OpCode::create2;
   const bool has_stat = op == OpCode::set_data || op == OpCode::create2;
-  return kHeaderBytes + (has_path ? kIntBytes + part_of(outcome, position).path.size() : 0) +
+  return kResultHeaderBytes + (has_path ? kIntBytes + part_of(outcome, position).path.size() : 0) +
          (has_stat ? kStatBytes : 0);
 }
 
@@ -347,8 +347,7 @@ bool sets_configuration(const state::RequestBody& body) {
 
 void write_outcome(OpCode op, const std::vector<OpCode>& ops, const state::Outcome& outcome, const state::Stat& checked,
                    wire::Writer* out) {
-  static const state::OpOutcome kNothing;
-  const state::OpOutcome& only = outcome.ops.empty() ? kNothing : outcome.ops.front();
+  const state::OpOutcome& only = part_of(outcome, 0);
   switch (op) {
     case OpCode::multi:
       return write_multi(ops, outcome, out);

@@ -34,7 +34,8 @@ class NameIndex {
       const size_t bucket = expected_[(prefetches_ - age) % expected_.size()];
       return bucket < buckets_.size() ? buckets_[bucket] : nullptr;
     };
-    __builtin_prefetch(&buckets_[expected_[++prefetches_ % expected_.size()] = bucket_of(name)]);
+    const size_t own = expected_[++prefetches_ % expected_.size()] = bucket_of(name);
+    __builtin_prefetch(static_cast<const void*>(&buckets_[own]));
     prefetch_start(first_in(2));
     if (const Key* const key = first_in(4)) {
       prefetch_start(key->newest);

@@ -9,6 +9,7 @@
 #include "base/overloaded.h"
 #include "base/plant.h"
 #include "state/keys/planner/planner.h"
+#include "state/service/evaluate/bytes_bound.h"
 #include "state/service/evaluate/failures.h"
 #include "state/service/evaluate/long_multi.h"
 #include "state/service/evaluate/overlay.h"
@@ -16,7 +17,6 @@
 #include "state/service/evaluate/promises.h"
 #include "state/service/service_impl.h"
 #include "state/tree/path.h"
-#include "state/txn/bytes_bound.h"
 #include "state/txn/cell_record.h"
 
 namespace conclave::state {

@@ -59,7 +59,8 @@ bool FrozenNode::read_children(Budget& budget, const std::function<bool(std::str
     if (!name) break;
     if (!wants_more || budget.is_spent()) return false;
     listed_ = *name;
-    bool existed = child != present.end() && (*child)->name() == listed_ && !hides(**child++);
+    bool existed = false;
+    if (child != present.end() && (*child)->name() == listed_) existed = !hides(**child++);
     if (changed != existed_.end() && changed->first == listed_) {
       existed = changed->second;
       changed = rereads_ ? std::next(changed) : existed_.erase(changed);
