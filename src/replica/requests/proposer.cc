@@ -8,6 +8,7 @@
 #include "base/log.h"
 #include "base/plant.h"
 #include "base/probe.h"
+#include "state/keys/keyspace.h"
 #include "state/keys/request.h"
 
 namespace conclave::replica {
