@@ -125,7 +125,7 @@ class Printer : public Problems {
     return only_file_.empty() || path.substr(path.rfind('/') + 1) == only_file_;
   }
   bool records_shown(std::string_view path) const { return inspection_.records && shown(path); }
-  // Returns a text for each transaction of the record, if they were asked for, and otherwise one empty text.
+  // Returns a description of each transaction in the record, or one empty string if payloads were not requested.
   std::vector<std::string> payload(const storage::JournalRecordView& record) const {
     const bool transaction = record.checksum_ok && record.kind == consensus::EntryKind::transaction;
     if (!inspection_.payload || !transaction || record.payload.empty()) return {""};

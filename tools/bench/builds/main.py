@@ -33,7 +33,7 @@ def error_of(figure: str, rounds: list[list[Figures]]) -> float:
 
 def measure(load: Load, figures: Sequence[str], arguments: argparse.Namespace,
             variables: dict[str, str]) -> list[list[Figures]]:
-    """Returns the figures of both builds for each round, after one to warm up. A noisy load gets more rounds."""
+    """Returns the measurements of both builds for each round after the warm-up. A noisy load gets more rounds."""
     settings = {"conclave.network.threads": load.network_threads}
     with contextlib.ExitStack() as stack, concurrent.futures.ThreadPoolExecutor() as pool:
         cells = [stack.enter_context(RelayedCell(relayed=False, binary=program, settings=settings, variables=variables))
