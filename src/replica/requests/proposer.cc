@@ -128,7 +128,9 @@ bool Proposer::evaluate_slice(const state::Request& request, const state::Reques
   const int64_t granted = std::max<int64_t>(ports_.time_left(), 1);
   Budget budget(granted);
   // A multi that was held has to pass the gate in the step that releases it.
-  const bool is_multi = std::holds_alternative<state::MultiRequest>(request.body);
+  const bool is_multi = std::holds_alternative<state::MultiRequest>(request.body) ||
+                        std::holds_alternative<state::PrepareRequest>(request.body) ||
+                        std::holds_alternative<state::DecideRequest>(request.body);
   const bool is_in_one_step = is_multi && since != Instant();
   std::optional<state::Request> with_members;  // the transaction points into it
   Bytes encoded;

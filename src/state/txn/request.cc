@@ -252,6 +252,7 @@ MultiRequest get_multi(Decoder& in, std::shared_ptr<UnreadOperations>* unread = 
     *unread = std::make_shared<UnreadOperations>(in.raw(in.rest().size()), n);
     return r;
   }
+  r.ops.reserve(n);
   while (r.ops.size() < n && in.ok()) add_operation(in, r);
   return r;
 }

@@ -191,7 +191,7 @@ LOCKS = [
     Sample("set_acl", lambda n: handle(n) + message(acl_2=b""), opened),
     Sample("check_sequencer", message(sequencer_1=b"/big")),
     Sample("prepare", prepare),
-    Sample("prepare:long", lambda n: prepare(n, 5000), burst=3, one_step_ms=30),
+    Sample("prepare:long", lambda n: prepare(n, 5000), burst=3, one_step_ms=10),
     Sample("decide", commit, lambda n: [("prepare", prepare(n))]),
     Sample("decide:long", commit, lambda n: [("prepare", prepare(n, 5000))], burst=3, one_step_ms=30),
     *(Sample(kind) for kind in ("list_locks", "list_sessions", "list_promises")),

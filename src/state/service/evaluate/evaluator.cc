@@ -211,20 +211,20 @@ struct Evaluator::Impl {
                 {{"operations", multi.ops.size()}, {"max", settings.multi_ops_max}});
       return refuse(failed(multi, 0, Code::bad_arguments));
     }
-    txn.multi = true;
     if (Budget* const budget = context->budget) {
       // Multis must not add records faster than tidy() drops them.
       if (!overlay.drop_some(*budget)) return NotAdmitted{.is_unfinished = true};
       if (std::cmp_greater((multi.ops.size() - 1) * kOperationCost, budget->left())) {
         if (!context->continues || !garbage.free_some(*budget)) return NotAdmitted{.is_unfinished = true};
-        long_multi = std::make_unique<LongMulti>(*request_now, std::move(txn), overlay, settings);
-        return continue_long_multi(multi);
+        long_multi = std::make_unique<LongMulti>(*request_now, multi, 0, std::move(txn), overlay, settings);
+        return continue_long_multi();
       }
       budget->spend(multi.ops.size() * kOperationCost);
     }
+    txn.multi = true;
     overlay.begin();
     for (size_t i = 0; i < multi.ops.size(); ++i) {
-      auto fact = std::visit([&](const auto& op) { return planner.plan(op); }, multi.ops[i]);
+      auto fact = planner.plan_change(multi.ops[i]);
       if (!fact) {
         overlay.rollback();
         return refuse(failed(multi, i, fact.error()));
@@ -234,63 +234,90 @@ struct Evaluator::Impl {
     return propose(std::move(txn));
   }
 
-  Result continue_long_multi(const MultiRequest& multi) {
-    Budget& budget = *context->budget;
-    std::optional<Refusal>& refusal = long_multi->refusal;
-    if (!refusal) {
-      const auto is_planned = long_multi->plan_some(budget, settings.transaction_bytes_max);
-      if (is_planned && !*is_planned) return NotAdmitted{.is_unfinished = true};
-      const bool is_too_large = long_multi->encoded.size() > settings.transaction_bytes_max;
-      const Code code =
-          is_planned ? check_limits(long_multi->txn, is_too_large, Code::bad_arguments) : is_planned.error();
-      if (code == Code::ok) {
-        if (context->encoded != nullptr) *context->encoded = std::move(long_multi->encoded);
-        return admit(std::move(std::exchange(long_multi, nullptr)->txn));
-      }
-      refusal = refuse(failed(multi, is_planned ? 0 : long_multi->txn.facts.size(), code));
+  Result evaluate_one(const PrepareRequest& prepare, Planner&, Transaction txn) {
+    if (const Code code = promises.begin_trial(prepare); code != Code::ok) return refuse(failed(OpKind::none, code));
+    long_multi = std::make_unique<LongMulti>(*request_now, prepare.changes, 1, std::move(txn), overlay, settings);
+    return continue_long_multi();
+  }
+
+  Result evaluate_one(const DecideRequest& decide, Planner& planner, Transaction txn) {
+    const auto changes = promises.changes_of(decide, planner);
+    if (!changes) return refuse(failed(OpKind::none, changes.error()));
+    long_multi = std::make_unique<LongMulti>(*request_now, **changes, 1, std::move(txn), overlay, settings);
+    return continue_long_multi();
+  }
+
+  Result continue_long_multi() {
+    Budget all = Budget::unlimited();
+    Budget& budget = context->budget != nullptr ? *context->budget : all;
+    if (long_multi->refusal) {
+      if (!overlay.undo_some(budget)) return NotAdmitted{.is_unfinished = true};
+      Refusal refusal = *std::move(long_multi->refusal);
+      budget.spend(refusal.outcome.ops.size() * cost::kItem);
+      abandon_long_multi();
+      return refusal;
     }
-    if (!overlay.undo_some(budget)) return NotAdmitted{.is_unfinished = true};
-    budget.spend(multi.ops.size() * cost::kItem);  // Each operation has an outcome.
-    Refusal result = *std::move(refusal);
-    abandon_long_multi();
+    if (const auto* const multi = std::get_if<MultiRequest>(&request_now->body)) return step(*multi, budget);
+    if (const auto* const prepare = std::get_if<PrepareRequest>(&request_now->body)) return step(*prepare, budget);
+    return step(std::get<DecideRequest>(request_now->body), budget);
+  }
+
+  Result step(const MultiRequest& multi, Budget& budget) {
+    Code code = long_multi->plan_some(budget, [this](const auto& op) { return long_multi->planner.plan_change(op); });
+    if (code != Code::ok) return refuse_long_multi(failed(multi, long_multi->txn.facts.size(), code));
+    if (!long_multi->is_planned()) return NotAdmitted{.is_unfinished = true};
+    code = check_limits(long_multi->txn, long_multi->is_too_large(), Code::bad_arguments);
+    return code == Code::ok ? admit(finish_long_multi()) : refuse_long_multi(failed(multi, 0, code));
+  }
+
+  // The transaction that will commit the changes is tried and undone first.
+  Result step(const PrepareRequest& prepare, Budget& budget) {
+    if (!long_multi->is_planned()) {
+      const Code code = long_multi->plan_some(budget, [&](const auto&) {
+        return budget.spend(kOperationCost), promises.try_next(prepare, long_multi->planner);
+      });
+      if (code != Code::ok) return refuse_long_multi(failed(prepare.changes, long_multi->txn.facts.size(), code));
+      if (!long_multi->is_planned()) return NotAdmitted{.is_unfinished = true};
+      long_multi->add(DeleteTxn{.path = held_node(prepare.name)});
+      if (prepare.changes.ops.size() > settings.multi_ops_max || long_multi->is_too_large())
+        return refuse_long_multi(failed(OpKind::none, Code::too_large));
+    }
+    if (!overlay.undo_some(budget) || !promises.hold_some(prepare, budget)) return NotAdmitted{.is_unfinished = true};
+    overlay.rollback();
+    const std::unique_ptr<LongMulti> trial = std::move(long_multi);
+    overlay.begin();
+    auto facts = promises.promise(prepare, trial->planner);
+    if (facts) trial->txn.facts.swap(*facts);
+    Result result = facts ? propose(std::move(trial->txn), Code::too_large) : refuse_promise(facts.error());
+    promises.end_trial();
     return result;
+  }
+
+  Result step(const DecideRequest& decide, Budget& budget) {
+    Planner cell = long_multi->planner.for_cell();
+    const Code code = long_multi->plan_some(budget, [&](const auto& op) { return cell.plan_change(op); });
+    if (code != Code::ok) return refuse_long_multi(failed(OpKind::none, Promises::cannot_commit(decide, code)));
+    if (!long_multi->is_planned()) return NotAdmitted{.is_unfinished = true};
+    long_multi->add(cell.remove(held_node(decide.name)));
+    return ask_gate(finish_long_multi());
+  }
+
+  Transaction finish_long_multi() {
+    if (context->continues && context->encoded != nullptr && !long_multi->is_too_large())
+      *context->encoded = std::move(long_multi->encoded);
+    return std::move(std::exchange(long_multi, nullptr)->txn);
+  }
+
+  Result refuse_long_multi(Outcome outcome) {
+    long_multi->refusal = refuse(std::move(outcome));
+    return continue_long_multi();
   }
 
   void abandon_long_multi() {
     overlay.rollback();
+    promises.end_trial();
     garbage.take(long_multi->txn.facts);
     long_multi.reset();
-  }
-
-  Result evaluate_one(const PrepareRequest& prepare, Planner& planner, Transaction txn) {
-    // Each change is tried, undone, encoded, decoded and held.
-    if (context->budget != nullptr) context->budget->spend(4 * kOperationCost * prepare.changes.ops.size());
-    overlay.begin();
-    auto tried = promises.try_out(prepare, planner);
-    overlay.rollback();
-    if (!tried) {
-      const auto [code, change] = tried.error();
-      return refuse(change ? failed(prepare.changes, *change, code) : failed(OpKind::none, code));
-    }
-    Transaction kept = txn;  // when it will be
-    kept.facts = *std::move(tried);
-    if (prepare.changes.ops.size() > settings.multi_ops_max || too_large(kept, settings.transaction_bytes_max))
-      return refuse(failed(OpKind::none, Code::too_large));
-    overlay.begin();
-    auto facts = promises.promise(prepare, planner);
-    if (!facts) return refuse_promise(facts.error());
-    txn.multi = true;
-    txn.facts = *std::move(facts);
-    return propose(std::move(txn), Code::too_large);
-  }
-
-  Result evaluate_one(const DecideRequest& decide, Planner& planner, Transaction txn) {
-    overlay.begin();
-    auto facts = promises.decide(decide, planner);
-    if (!facts) return refuse_promise(facts.error());
-    txn.multi = true;
-    txn.facts = *std::move(facts);
-    return ask_gate(std::move(txn));
   }
 
   // The keyspace has limits and rights of its own, and nothing of it is cached or promised.
@@ -405,9 +432,7 @@ std::variant<Transaction, Refusal, NotAdmitted> Evaluator::evaluate(const Reques
   impl_->request_now = &request;
   impl_->context = &context;
   if (impl_->long_multi != nullptr) {
-    const auto* const multi = std::get_if<MultiRequest>(&request.body);
-    if (context.continues && multi != nullptr && impl_->long_multi->is_for(*multi))
-      return impl_->continue_long_multi(*multi);
+    if (context.continues) return impl_->continue_long_multi();
     impl_->abandon_long_multi();
   }
   const bool starts = std::holds_alternative<EpochStartRequest>(request.body);

@@ -77,6 +77,7 @@ void HeldNodes::proposed(const Transaction& txn) {
 }
 
 void HeldNodes::begin(const std::string& node, const Acl& acl, BytesView data) {
+  if (node == ahead_) return ahead_.clear();
   if (!is_promise(acl)) return;  // anybody's
   const auto request = decode_promise(data);
   if (!request) {
@@ -85,14 +86,16 @@ void HeldNodes::begin(const std::string& node, const Acl& acl, BytesView data) {
                       "locked against other writes",
                       {{"node", node}, {"reason", request.error().message}});
   }
+  for (const MultiRequest::Op& op : std::get<MultiRequest>(request->body).ops) hold(node, op);
+}
+
+void HeldNodes::hold(const std::string& node, const MultiRequest::Op& op) {
   const auto promise = promises_.try_emplace(node).first;
   const auto take = [&](std::string_view path, Need need) {
     const auto [hold, is_new] = holds_.insert({std::string(path), need, promise->first});
     if (is_new) promise->second.push_back(hold);
   };
-  for (const MultiRequest::Op& op : std::get<MultiRequest>(request->body).ops) {
-    std::visit([&](const auto& change) { visit_needs(change, take); }, op);
-  }
+  std::visit([&](const auto& change) { visit_needs(change, take); }, op);
 }
 
 void HeldNodes::end(const std::string& node) {

@@ -10,6 +10,7 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "state/service/service_state.h"
@@ -26,6 +27,10 @@ class HeldNodes {
   const std::string* in_the_way_of(const FactBody& fact) const;
   // Promises begin and end with their nodes.
   void proposed(const Transaction& txn);
+  // Takes the holds of a promise one change at a time, before its node is proposed. drop_ahead() releases them unless
+  // the node was proposed.
+  void hold_ahead(const std::string& node, const MultiRequest::Op& op) { hold(ahead_ = node, op); }
+  void drop_ahead() { end(std::exchange(ahead_, {})); }
 
  private:
   // What a change needs of a node. Two that come to 3 or more exclude each other: who needs it to be there minds its
@@ -41,8 +46,10 @@ class HeldNodes {
   template <class Change, class Visit>
   static void visit_needs(const Change& change, Visit visit);
   void begin(const std::string& node, const Acl& acl, BytesView data);
+  void hold(const std::string& node, const MultiRequest::Op& op);
   void end(const std::string& node);
 
+  std::string ahead_;
   std::set<Hold> holds_;
   std::map<std::string, std::vector<std::set<Hold>::iterator>, std::less<>> promises_;  // by node
 };

@@ -1,12 +1,10 @@
-// A multi that is planned and encoded over several turns of the event loop. Its edits of the overlay stay open
-// meanwhile. Pure.
+// A list of changes that is planned and encoded over several turns of the event loop: a multi, or a transaction that is
+// being prepared or committed. Its edits of the overlay stay open meanwhile. Pure.
 #pragma once
 
-#include <expected>
 #include <optional>
 #include <span>
 #include <utility>
-#include <variant>
 
 #include "base/work/budget.h"
 #include "state/service/evaluate/evaluator.h"
@@ -20,43 +18,53 @@ constexpr size_t kOperationCost = 3 * cost::kUpdate / 2;
 
 class LongMulti {
  public:
-  LongMulti(const Request& request, Transaction head, Overlay& overlay, const EvaluatorSettings& settings)
-      : txn(std::move(head)),
-        ops_(std::get<MultiRequest>(request.body).ops),
-        asker_{.session = request.session, .identities = request.identities},
-        planner_(overlay, settings, asker_, txn) {
+  // The caller will add() `more` facts after those of `changes`, whose operations must stay in place.
+  LongMulti(const Request& request, const MultiRequest& changes, size_t more, Transaction head, Overlay& overlay,
+            const EvaluatorSettings& settings)
+      : asker{.session = request.session, .identities = request.identities},
+        txn(std::move(head)),
+        planner(overlay, settings, asker, txn),
+        ops_(changes.ops),
+        bytes_max_(settings.transaction_bytes_max) {
     constexpr size_t kUsualFactBytes = 64;
-    txn.facts.reserve(ops_.size());
+    txn.multi = true;
+    txn.facts.reserve(ops_.size() + more);
     encoded.reserve(ops_.size() * kUsualFactBytes);
-    encode_multi_head(txn, ops_.size(), &encoded);
+    encode_multi_head(txn, ops_.size() + more, &encoded);
     overlay.begin();
     overlay.reserve(ops_.size() + 1);
   }
 
-  bool is_for(const MultiRequest& multi) const { return multi.ops.data() == ops_.data(); }
-
-  // Returns true after the last operation, or the error of the operation that follows those in `txn`.
-  std::expected<bool, Code> plan_some(Budget& budget, size_t bytes_max) {
-    while (txn.facts.size() < ops_.size()) {
-      if (budget.is_spent()) return false;
-      auto fact = std::visit([this](const auto& op) { return planner_.plan(op); }, ops_[txn.facts.size()]);
-      if (!fact) return std::unexpected(fact.error());
+  // Calls `plan(op)` for the next operations. An error belongs to the operation that follows those in `txn`.
+  template <class Plan>
+  Code plan_some(Budget& budget, Plan plan) {
+    while (!is_planned() && !budget.is_spent()) {
+      auto fact = plan(ops_[txn.facts.size()]);
+      if (!fact) return fact.error();
       const size_t before = encoded.size();
-      if (before <= bytes_max) encode_fact(*fact, &encoded);  // A longer transaction will be refused.
+      add(*std::move(fact));
       budget.spend(kOperationCost + encoded.size() - before);
-      txn.facts.push_back(*std::move(fact));
     }
-    return true;
+    return Code::ok;
+  }
+  void add(FactBody fact) {
+    if (!is_too_large()) encode_fact(fact, &encoded);
+    txn.facts.push_back(std::move(fact));
   }
 
+  bool is_planned() const { return txn.facts.size() >= ops_.size(); }
+  // If it is, `encoded` may be incomplete.
+  bool is_too_large() const { return encoded.size() > bytes_max_; }
+
+  const Request asker;  // without the body
   Transaction txn;
+  Planner planner;
   Bytes encoded;
   std::optional<Refusal> refusal;  // It is returned when the edits are undone.
 
  private:
   std::span<const MultiRequest::Op> ops_;
-  Request asker_;  // without the body
-  Planner planner_;
+  size_t bytes_max_;
 };
 
 }  // namespace conclave::state

@@ -38,6 +38,9 @@ class Planner {
   std::expected<FactBody, Code> plan(const ReapUnopenedRequest& op);
   std::expected<FactBody, Code> plan(const EpochStartRequest& op);
   std::expected<FactBody, Code> plan(const ReconfigRequest& op);
+  std::expected<FactBody, Code> plan_change(const MultiRequest::Op& op) {
+    return std::visit([this](const auto& change) { return plan(change); }, op);
+  }
   // REQUIRES: the node is there, without children.
   DeleteTxn remove(std::string_view path);
 

@@ -34,34 +34,40 @@ Code Promises::check(const MultiRequest::Op& op, Zxid content) const {
   return stays(create->kind) && !create->sequential && parent_stays ? Code::ok : Code::bad_arguments;
 }
 
-std::expected<std::vector<FactBody>, Promises::Refused> Promises::try_out(const PrepareRequest& prepare,
-                                                                          Planner& planner) {
-  const auto& ops = prepare.changes.ops;
-  if (ops.empty()) return std::unexpected(Refused{Code::bad_arguments, std::nullopt});
+Code Promises::begin_trial(const PrepareRequest& prepare) {
+  if (prepare.changes.ops.empty()) return Code::bad_arguments;
   NodeState scratch;
   if (overlay_.find(held_node(prepare.name), &scratch) != nullptr)  // else it would be in its own way
-    return std::unexpected(Refused{Code::node_exists, std::nullopt});
-  std::vector<FactBody> facts;
+    return Code::node_exists;
   changes_.ops.clear();
-  for (size_t i = 0; i < ops.size(); ++i) {
-    Code code = check(ops[i], prepare.contents[i]);
-    if (code == Code::ok) {
-      auto fact = std::visit([&](const auto& op) { return planner.plan(op); }, ops[i]);
-      code = fact ? Code::ok : fact.error();
-      if (fact && held_.in_the_way_of(*fact) != nullptr) code = Code::lock_held;
-      if (fact) facts.push_back(*std::move(fact));
-    }
-    if (code != Code::ok) return std::unexpected(Refused{code, i});
-    changes_.ops.push_back(ops[i]);
-    std::visit(Overloaded{[&](CreateRequest& create) {
-                            create.acl = std::get<CreateTxn>(facts.back()).acl;
-                            create.inherit_acl = false;
-                          },
-                          [](auto& change) { change.version = kAnyVersion; }},
-               changes_.ops.back());
+  changes_.ops.reserve(prepare.changes.ops.size());
+  changes_held_ = 0;
+  return Code::ok;
+}
+
+std::expected<FactBody, Code> Promises::try_next(const PrepareRequest& prepare, Planner& planner) {
+  const MultiRequest::Op& op = prepare.changes.ops[changes_.ops.size()];
+  if (const Code code = check(op, prepare.contents[changes_.ops.size()]); code != Code::ok)
+    return std::unexpected(code);
+  auto fact = planner.plan_change(op);
+  if (!fact) return fact;
+  if (held_.in_the_way_of(*fact) != nullptr) return std::unexpected(Code::lock_held);
+  std::visit(Overloaded{[&](CreateRequest& create) {
+                          create.acl = std::get<CreateTxn>(*fact).acl;
+                          create.inherit_acl = false;
+                        },
+                        [](auto& change) { change.version = kAnyVersion; }},
+             changes_.ops.emplace_back(op));
+  return fact;
+}
+
+bool Promises::hold_some(const PrepareRequest& prepare, Budget& budget) {
+  const std::string node = held_node(prepare.name);
+  for (; changes_held_ < changes_.ops.size(); budget.spend(cost::kUpdate)) {
+    if (budget.is_spent()) return false;
+    held_.hold_ahead(node, changes_.ops[changes_held_++]);
   }
-  facts.emplace_back(DeleteTxn{.path = held_node(prepare.name)});
-  return facts;
+  return true;
 }
 
 Promises::Facts Promises::promise(const PrepareRequest& prepare, Planner& planner) {
@@ -95,35 +101,29 @@ Promises::Facts Promises::promise(const PrepareRequest& prepare, Planner& planne
   return facts;
 }
 
-Promises::Facts Promises::decide(const DecideRequest& decide, Planner& planner) {
+std::expected<const MultiRequest*, Code> Promises::changes_of(const DecideRequest& decide, const Planner& planner) {
   if (const Code code = planner.check_session(); code != Code::ok) return std::unexpected(code);
   const std::string at = held_node(decide.name);
   NodeState scratch;
   const auto node = planner.need(at, kDelete, &scratch);
   if (!node) return std::unexpected(node.error());
   if (!is_promise(*(*node)->acl)) return std::unexpected(Code::no_node);
-  Planner cell = planner.for_cell();
-  std::vector<FactBody> facts;
-  if (decide.commit) {
-    auto promise = decode_promise(*(*node)->data);
-    changes_ = promise ? std::get<MultiRequest>(std::move(promise->body)) : MultiRequest();
-    Code code = promise ? Code::ok : Code::runtime_inconsistency;
-    for (const MultiRequest::Op& op : changes_.ops) {
-      if (std::holds_alternative<CheckRequest>(op) || code != Code::ok) continue;
-      auto fact = std::visit([&](const auto& change) { return cell.plan(change); }, op);
-      code = fact ? Code::ok : fact.error();
-      if (fact) facts.push_back(*std::move(fact));
-    }
-    if (code != Code::ok) {  // a master of an older release, or a super user, did not mind it
-      log::error("state",
-                 "a prepared transaction can no longer be committed: its operations are unreadable or conflict with "
-                 "later changes",
-                 {{"node", at}, {"code", std::to_underlying(code)}});
-      return std::unexpected(Code::runtime_inconsistency);
-    }
-  }
-  facts.emplace_back(cell.remove(at));
-  return facts;
+  changes_ = {};
+  if (!decide.commit) return &changes_;
+  auto promise = decode_promise(*(*node)->data);
+  if (!promise) return std::unexpected(cannot_commit(decide, Code::runtime_inconsistency));
+  changes_ = std::get<MultiRequest>(std::move(promise->body));
+  std::erase_if(changes_.ops, [](const auto& op) { return std::holds_alternative<CheckRequest>(op); });
+  return &changes_;
+}
+
+// A master of an older release, or a superuser, may have ignored the promise.
+Code Promises::cannot_commit(const DecideRequest& decide, Code reason) {
+  log::error("state",
+             "a prepared transaction can no longer be committed: its operations are unreadable or conflict with "
+             "later changes",
+             {{"node", held_node(decide.name)}, {"code", std::to_underlying(reason)}});
+  return Code::runtime_inconsistency;
 }
 
 }  // namespace conclave::state

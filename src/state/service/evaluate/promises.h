@@ -4,7 +4,6 @@
 #pragma once
 
 #include <expected>
-#include <optional>
 #include <vector>
 
 #include "state/service/evaluate/held_nodes.h"
@@ -16,28 +15,34 @@ namespace conclave::state {
 class Promises {
  public:
   using Facts = std::expected<std::vector<FactBody>, Code>;
-  struct Refused {
-    Code code;
-    std::optional<size_t> change;  // that cannot be promised
-  };
 
   Promises(const ServiceState& state, const Overlay& overlay) : held_(state), overlay_(overlay) {}
 
   const HeldNodes& held() const { return held_; }
   void proposed(const Transaction& txn) { held_.proposed(txn); }
 
-  // All that keeping the promise would take, which is to be rolled back.
-  std::expected<std::vector<FactBody>, Refused> try_out(const PrepareRequest& prepare, Planner& planner);
-  // Makes the node of what was just tried. Facts of both point to data here, until the next call.
+  // The steps of a PrepareRequest, in this order. end_trial() may also come early.
+  Code begin_trial(const PrepareRequest& prepare);
+  // Plans the next change, which is to be rolled back.
+  std::expected<FactBody, Code> try_next(const PrepareRequest& prepare, Planner& planner);
+  // Returns true when the nodes of all changes are held.
+  bool hold_some(const PrepareRequest& prepare, Budget& budget);
+  // Makes the node of what was tried. The facts point to data here, until the next call.
   Facts promise(const PrepareRequest& prepare, Planner& planner);
-  Facts decide(const DecideRequest& decide, Planner& planner);
+  void end_trial() { held_.drop_ahead(); }
+
+  // Returns the changes that a decision makes before it deletes the node. They are valid until the next request.
+  std::expected<const MultiRequest*, Code> changes_of(const DecideRequest& decide, const Planner& planner);
+  // Logs that they cannot be made, and returns the error for the client.
+  static Code cannot_commit(const DecideRequest& decide, Code reason);
 
  private:
   Code check(const MultiRequest::Op& op, Zxid content) const;
 
   HeldNodes held_;
   const Overlay& overlay_;
-  MultiRequest changes_;             // as they will be made
+  MultiRequest changes_;  // as they will be made
+  size_t changes_held_ = 0;
   std::vector<CreateRequest> made_;  // the node of a promise, and directories that were missing
 };
 

@@ -69,6 +69,31 @@ TEST_F(PromisesTest, AreKeptWhenThatIsDecided) {
   EXPECT_EQ(decide("one", true), Code::no_node);
 }
 
+TEST_F(PromisesTest, AreMadeAndKeptInSlicesAndLeaveNoTraceIfInterrupted) {
+  const auto completes_in = [&](const Request& request, int steps) {
+    for (int step = 0; step < steps; ++step) {
+      Budget budget(1);
+      const auto result = cell.evaluator->evaluate(
+          request, {.time_ms = cell.now_ms, .origin = cell.origin, .budget = &budget, .continues = step > 0});
+      if (std::holds_alternative<NotAdmitted>(result)) continue;
+      cell.evaluator->on_applied(cell.service.apply(std::get<Transaction>(result)).zxid);
+      return true;
+    }
+    return false;
+  };
+  const Request preparing{testing::kClient, kAlice,
+                          promise("one", {SetDataRequest{"/a", "new"}, file("/d/f", "text"), DeleteRequest{"/e"}})};
+  int steps = 1;
+  for (; steps < 99 && !completes_in(preparing, steps); ++steps) EXPECT_EQ(waits_for(SetDataRequest{"/a", "", 0}), "");
+  EXPECT_GT(steps, 6);
+  const Request deciding{testing::kClient, kAlice, DecideRequest{"one", true}};
+  for (steps = 1; steps < 99 && !completes_in(deciding, steps); ++steps)
+    EXPECT_THAT(waits_for(SetDataRequest{"/a", "", 0}), ::testing::EndsWith("/one"));
+  EXPECT_EQ(steps, 3);
+  EXPECT_EQ(cell.data("/d/f"), "text");
+  EXPECT_EQ(waits_for(SetDataRequest{"/a", "", 1}), "");
+}
+
 TEST_F(PromisesTest, AreGivenUpWithoutATrace) {
   ASSERT_EQ(prepare("one", {SetDataRequest{"/a", "new"}, file("/d/f")}), Code::ok);
   EXPECT_EQ(decide("one", false), Code::ok);
