@@ -28,10 +28,10 @@ std::string command_links() {
   return out;
 }
 
-// It reads no directory, so it works while the disk hangs.
-std::string metrics_text(const Figures& figures, const frontend::zookeeper::Settings& settings) {
-  std::string text =
-      prometheus_text(metrics_of(figures, {.files = settings.open_files(), .usage = process::read_usage()}));
+// It reads no directory, so it works while the disk hangs. It reuses the memory of `text`, which can be megabytes.
+std::string metrics_text(const Figures& figures, const frontend::zookeeper::Settings& settings, std::string text = {}) {
+  text.clear();
+  text += prometheus_text(metrics_of(figures, {.files = settings.open_files(), .usage = process::read_usage()}));
   if (figures.tenant_metrics != nullptr) text += *figures.tenant_metrics;
   return text;
 }
@@ -134,7 +134,7 @@ void Monitoring::listen(const env::Address& address, bool usual, HttpServer::Han
 const std::string& Monitoring::metrics_on_loop() {
   constexpr Duration kInterval = Duration::millis(OnDemand<Figures>::kFresh.count());
   if (clock_.now() + kInterval * 2 < metrics_until_) return metrics_;
-  metrics_ = metrics_text(take_figures_(), settings_);
+  metrics_ = metrics_text(take_figures_(), settings_, std::move(metrics_));
   metrics_until_ = std::max(metrics_until_, clock_.now()) + kInterval;
   return metrics_;
 }

@@ -126,19 +126,18 @@ bool JsonOverHttp::on_data_end() {
 
 void JsonOverHttp::answer_without_call() {
   const http::RequestHead& head = reader_.head();
-  const Page page = page_at(calls_, head.method, head.path, head.query);
-  answer(page.status, page.body,
+  Page page = page_at(calls_, head.method, head.path, head.query);
+  answer(page.status, std::move(page.body),
          fmt::format("Content-Type: {}\r\nX-Content-Type-Options: nosniff\r\n{}", page.type,
                      page.status == 405 ? "Allow: POST\r\n" : ""));
   on_answered();
 }
 
-void JsonOverHttp::answer(unsigned status, BytesView body, std::string_view fields) {
-  Bytes out;
-  out.reserve(body.size() + 128);
-  http::write_head(reader_.head(), status, fields, body.size(), &out);
-  if (reader_.head().method != "HEAD") out.append(body);
-  write(std::move(out));
+void JsonOverHttp::answer(unsigned status, Bytes body, std::string_view fields) {
+  Bytes head;
+  http::write_head(reader_.head(), status, fields, body.size(), &head);
+  write(std::move(head));
+  if (reader_.head().method != "HEAD" && !body.empty()) write(std::move(body));
   has_answer_ = true;
 }
 

@@ -41,7 +41,7 @@ class JsonOverHttp final : public Protocol {
   void admit_call();
   void answer_without_call();
   // A whole answer.
-  void answer(unsigned status, BytesView body, std::string_view fields);
+  void answer(unsigned status, Bytes body, std::string_view fields);
   void refuse(unsigned status, std::string_view why);
   void on_answered();
   bool is_congested() const { return stream_.unsent_bytes() > settings().limits.congested_bytes; }

@@ -120,12 +120,11 @@ std::optional<api::Method> Relayed::route_http(const api::RelayFrame& frame) {
     finish(frame.call, status_of(api::Trouble::too_many_requests));
     return std::nullopt;
   }
-  const Page page = page_at(calls_, verb, path, rest);
-  write_frame({.kind = FrameKind::page,
-               .call = frame.call,
-               .bytes = verb == "HEAD" ? BytesView() : page.body,
-               .http_status = page.status,
-               .type = page.type});
+  Page page = page_at(calls_, verb, path, rest);
+  if (verb == "HEAD") page.body.clear();
+  write_frame({.kind = FrameKind::page, .call = frame.call, .http_status = page.status, .type = page.type},
+              page.body.size());
+  if (!page.body.empty()) write(std::move(page.body));
   return std::nullopt;
 }
 
