@@ -22,6 +22,9 @@ bool CacheTable::admit(const std::vector<std::string_view>& paths, Zxid zxid) {
     if (cachers_.contains(path)) return false;
     if (const auto round = rounds_.find(path); round != rounds_.end() && !round->second.waiting.empty()) return false;
   }
+  // Recording so many names would take too long, so no name can be cached until the change is applied.
+  constexpr size_t kRecordedNamesMax = 1000;
+  if (paths.size() > kRecordedNamesMax) return passed(zxid), true;
   for (const std::string_view path : paths) {
     changing_[path] = zxid;
     admitted_.emplace_back(zxid, path);

@@ -47,6 +47,22 @@ TEST_F(CacheTableTest, WhatNobodyCachesMayBeChangedAtOnce) {
   EXPECT_TRUE(table.admit({"/a"}, zxid(1)));
 }
 
+TEST_F(CacheTableTest, G2_OnlyAChangeOfVeryManyNamesSuspendsAllCaching) {
+  std::vector<std::string_view> paths(1000, "/a");
+  EXPECT_TRUE(table.admit(paths, zxid(1)));
+  EXPECT_TRUE(table.may_cache("/b"));
+  table.cached("/b", kA);
+  paths.emplace_back("/b");
+  EXPECT_FALSE(table.admit(paths, zxid(2)));
+  paths.back() = "/c";
+  EXPECT_TRUE(table.admit(paths, zxid(2)));
+  table.applied(zxid(1));
+  EXPECT_EQ(table.closed(), 0U);
+  EXPECT_FALSE(table.may_cache("/c"));
+  table.applied(zxid(2));
+  EXPECT_TRUE(table.may_cache("/c"));
+}
+
 // Seed 373 of the profile `locks`.
 TEST_F(CacheTableTest, G2_WhatPassedUnseenIsAppliedBeforeAnybodyCaches) {
   table.passed(zxid(2));
