@@ -10,6 +10,7 @@
 #include <string_view>
 #include <sys/ioctl.h>
 #include <sys/prctl.h>
+#include <sys/stat.h>
 #include <unistd.h>
 #include <vector>
 
@@ -157,6 +158,13 @@ void exit_cleanly_if_output_fails() {
   });
 }
 
+// A reader that closes its pipe early, as `head` does, has lost nothing.
+bool has_lost_output() {
+  if (std::fflush(stdout) == 0 && std::ferror(stdout) == 0) return false;
+  struct stat output{};
+  return fstat(STDOUT_FILENO, &output) == 0 && !S_ISFIFO(output.st_mode) && !S_ISSOCK(output.st_mode);
+}
+
 int run_program(Words words, char** argv) {
   if (words.size() == 2 && words[0] == kCompleteWord) return complete(words[1], argv);
   if (words.size() == 2 && words[0] == kManualWord) return write_manual(describe_program(declare_program()), words[1]);
@@ -188,5 +196,8 @@ int run_program(Words words, char** argv) {
 }  // namespace conclave::cli
 
 int main(int argc, char** argv) {
-  return conclave::cli::run_program({argv + 1, argv + argc}, argv);
+  const int code = conclave::cli::run_program({argv + 1, argv + argc}, argv);
+  if (code != 0 || !conclave::cli::has_lost_output()) return code;
+  std::fputs("conclave: the command succeeded, but its output could not be written\n", stderr);
+  return 1;
 }

@@ -117,6 +117,17 @@ def case_servers(cell: Cell) -> None:
         expect(code in (1, 3) and "port" in output + errors, f"{command}: {code}: {errors}")
 
 
+def case_lost_output(cell: Cell) -> None:
+    """A full disk fails a command that prints its result. A reader that has left does not."""
+    for words in (["version"], ["help"], ["shell", cell.clients(), "ls", "/"]):
+        reader, writer = os.pipe()
+        os.close(reader)
+        for target, codes in (("/dev/full", [1]), ("/dev/null", [0]), (writer, [0, -signal.SIGPIPE])):
+            with open(target, "wb") as output:
+                done = subprocess.run([conclave_binary(), *words], stdout=output, stderr=subprocess.PIPE, check=False)
+            expect(done.returncode in codes and (b"output" in done.stderr) == (codes == [1]), f"{target}: {done}")
+
+
 def case_status(cell: Cell) -> None:
     """A follower alone is enough to see that the cell is healthy."""
     def table_of_a_follower() -> Optional[str]:
@@ -322,7 +333,8 @@ def case_man_pages(cell: Cell) -> None:
 
 CASES: List[Callable[[Cell], None]] = [case_first_words, case_servers, case_status, case_data_in_use, case_journal,
                                        case_journal_of_a_running_server, case_json, case_terminal, case_locks,
-                                       case_groups, case_names_that_begin_alike, case_completion, case_man_pages]
+                                       case_groups, case_names_that_begin_alike, case_completion, case_man_pages,
+                                       case_lost_output]
 
 
 def main() -> int:

@@ -136,7 +136,7 @@ std::string error_text(client::ErrorCode code, std::string_view path) {
     case connection_loss:
       return "the connection was lost; whether the request took effect is not known";
     case quota_exceeded:
-      return about("the request would exceed a quota, a tenant's limit or the memory limit of the tree");
+      return about("the request would exceed a quota, a tenant's limit, or the cell's limit on memory or disk space");
     case no_watcher:
       return about("there is no watch on the node");
     default:
