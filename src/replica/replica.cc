@@ -102,7 +102,7 @@ Replica::Replica(const env::World& world, Options options, ReplicaOnDisk recover
               std::max<size_t>(2 * options_.transaction_bytes_in_flight_max, kBacklogBytesMin)),
       admission_(world_, options_.consensus.self, roster_, driver_, *this),
       reconfiguration_(options_.consensus.self, roster_.members(), roster_.met(), admission_, driver_,
-                       options_.newcomer_patience, [this](uint64_t ticket) { release(ticket); }),
+                       options_.newcomer_patience, [this](uint64_t ticket) { release(ticket, [] {}); }),
       deadlines_(world_.clock, options_, *service_),
       requests_(world_, options_, *service_, driver_, roster_, deadlines_, reconfiguration_, turns_,
                 [this] { serving_.review(); }),

@@ -88,7 +88,9 @@ class Replica final : public ReplicaPort,
     if (!is_paused) driver_.resume_applying();
   }
   void set_gate(ChangeGate* gate) override { requests_.set_gate(gate); }
-  void release(uint64_t ticket) override { requests_.release(ticket); }
+  void release(uint64_t ticket, std::function<void()> evaluated) override {
+    requests_.release(ticket, std::move(evaluated));
+  }
   ReplicaId id() const override { return options_.consensus.self; }
   void submit(state::Request request, Completion done) override {
     requests_.submit(std::move(request), std::move(done));

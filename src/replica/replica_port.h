@@ -209,8 +209,9 @@ class ReplicaPort {
 
   // At most one; it outlives the replica or is taken away (null).
   virtual void set_gate(ChangeGate* gate) = 0;
-  // Evaluates what was held under this ticket. Not from inside ChangeGate::admit. An unknown ticket does nothing.
-  virtual void release(uint64_t ticket) = 0;
+  // Evaluates what was held under this ticket, now or in later turns, and then calls `evaluated` unless the mastership
+  // has ended. Not from inside ChangeGate::admit. For an unknown ticket, it only calls `evaluated`.
+  virtual void release(uint64_t ticket, std::function<void()> evaluated) = 0;
 
   // This replica, the owner of the sessions that are opened or resumed here.
   virtual ReplicaId id() const = 0;

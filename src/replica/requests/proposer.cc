@@ -32,10 +32,9 @@ void renew_early(const state::Request& request, keys::LeaseClock& clock) {
 }
 
 template <class Evaluated>
-int64_t cost_of(const state::Service& service, const state::Request& request, const Evaluated& evaluated) {
+int64_t cost_of(const state::Service& service, const Evaluated& evaluated) {
   const auto* const txn = std::get_if<state::Transaction>(&evaluated);
-  const auto* const multi = std::get_if<state::MultiRequest>(&request.body);
-  const size_t changes = txn != nullptr ? service.count_changes(*txn) : multi != nullptr ? multi->ops.size() : 1;
+  const size_t changes = txn != nullptr ? service.count_changes(*txn) : 1;
   return static_cast<int64_t>(changes * 3 * cost::kUpdate / 2);
 }
 
@@ -47,7 +46,16 @@ void Proposer::begin(Epoch epoch, Bytes secret, Bytes record) {
   evaluator_ = std::make_unique<state::Evaluator>(service_, epoch, options_.evaluator);
   deadlines_.begin();
   own_request(state::EpochStartRequest{std::move(secret), std::move(record)}, SessionId());
+  catch_up();
   close_ending_sessions();
+}
+
+void Proposer::catch_up() {
+  const int64_t granted = ports_.time_left();
+  Budget budget(granted);
+  is_catching_up_ = !evaluator_->catch_up(budget);
+  ports_.spend(granted - budget.left());
+  if (is_catching_up_) ports_.continue_later();
 }
 
 void Proposer::close_ending_sessions() {
@@ -63,6 +71,7 @@ void Proposer::end() {
   streams_.clear();
   backlog_.clear();
   unfinished_.reset();
+  is_catching_up_ = false;
   holds_.clear();
   offers_.clear();
   offers_wait_for_tick_ = false;
@@ -120,6 +129,7 @@ void Proposer::evaluate(TakenRequest&& taken, bool continues) {
   }
   auto* const multi = std::get_if<state::MultiRequest>(&taken.request.body);
   if (continues && multi != nullptr) service_.discarded().take(multi->ops);
+  if (taken.evaluated) taken.evaluated();
 }
 
 bool Proposer::evaluate_slice(const state::Request& request, const state::RequestTag& tag, Instant since,
@@ -127,11 +137,9 @@ bool Proposer::evaluate_slice(const state::Request& request, const state::Reques
   if (holds_.keep_behind(request, tag, since)) return true;
   const int64_t granted = std::max<int64_t>(ports_.time_left(), 1);
   Budget budget(granted);
-  // A multi that was held has to pass the gate in the step that releases it.
   const bool is_multi = std::holds_alternative<state::MultiRequest>(request.body) ||
                         std::holds_alternative<state::PrepareRequest>(request.body) ||
                         std::holds_alternative<state::DecideRequest>(request.body);
-  const bool is_in_one_step = is_multi && since != Instant();
   std::optional<state::Request> with_members;  // the transaction points into it
   Bytes encoded;
   auto evaluated = std::holds_alternative<state::ReconfigRequest>(request.body)
@@ -140,11 +148,10 @@ bool Proposer::evaluate_slice(const state::Request& request, const state::Reques
                                                         .origin = tag,
                                                         .admission = this,
                                                         .lease_clock = &deadlines_.key_leases(),
-                                                        .budget = is_in_one_step ? nullptr : &budget,
+                                                        .budget = &budget,
                                                         .continues = continues,
                                                         .encoded = &encoded});
-  ports_.spend(granted - budget.left() +
-               (is_multi && !is_in_one_step ? int64_t{cost::kStep} : cost_of(service_, request, evaluated)));
+  ports_.spend(granted - budget.left() + (is_multi ? int64_t{cost::kStep} : cost_of(service_, evaluated)));
   if (const auto* const held = std::get_if<state::NotAdmitted>(&evaluated)) {
     if (!held->is_unfinished) hold(request, tag, since, *held);
     return !held->is_unfinished;
@@ -185,8 +192,10 @@ void Proposer::offer(const state::Request& request, const state::RequestTag& tag
   // Writing and sending so much needs a turn of its own.
   if (txn.facts.size() > kFactsOfferedAtOnce) offers_wait_for_tick_ = true;
   if (!holds_.any_until_gone()) return;
-  // Now, before anybody else can be promised what they wait for.
-  for (TakenRequest& waited : holds_.deleted_by(txn)) evaluate(std::move(waited));
+  // They go before the backlog, where somebody else may ask to be promised what they wait for.
+  std::deque<TakenRequest> waited = holds_.deleted_by(txn);
+  for (; !waited.empty() && !unfinished_; waited.pop_front()) evaluate(std::move(waited.front()));
+  handle_first(std::move(waited));
 }
 
 // Those who asked are told before the client is let in, or with what takes its session elsewhere.
@@ -240,9 +249,10 @@ Proposer::Evaluated Proposer::evaluate_reconfig(const state::Request& request, c
   return state::Refusal{{code, {{.kind = state::OpKind::set_data, .code = code}}}, evaluator_->last_proposed()};
 }
 
-void Proposer::release(uint64_t ticket) {
+void Proposer::release(uint64_t ticket, std::function<void()> evaluated) {
   std::deque<TakenRequest> released = holds_.release(ticket);
-  if (released.empty()) return;
+  if (released.empty()) return evaluated();
+  released.front().evaluated = std::move(evaluated);
   handle_first(std::move(released));
   drain_backlog();
 }
@@ -277,6 +287,7 @@ void Proposer::go_on_ending(Zxid zxid) {
 
 void Proposer::drain_backlog() {
   if (!active()) return;
+  if (is_catching_up_) catch_up();
   while (unfinished_ && ports_.time_left() > 0) evaluate(*std::exchange(unfinished_, std::nullopt), /*continues=*/true);
   while (!backlog_.empty() && has_capacity()) {
     TakenRequest first = std::move(backlog_.front());
@@ -330,7 +341,9 @@ void Proposer::on_tick() {
     return ports_.take_next_ballot();
   }
   close_ending_sessions();
-  for (const SessionId session : deadlines_.expired_sessions()) expire(session);
+  if (!is_catching_up_) {  // Until then, clients cannot resume their sessions.
+    for (const SessionId session : deadlines_.expired_sessions()) expire(session);
+  }
   for (state::LockClaim& lost : deadlines_.past_lock_delays()) {
     log::info("replica", "the lock-delay has ended: the lock of an expired session is being released",
               {{"path", lost.path}, {"session", to_string(lost.holder.session)}});
@@ -398,9 +411,9 @@ void Proposer::own_request_first(state::RequestBody body, SessionId session) {
 void Proposer::own_request(state::RequestBody body, SessionId session) {
   state::Request request{.session = session, .identities = state::super_identities(), .body = std::move(body)};
   // These are frequent, and each would make an unfinished multi start over.
-  if (unfinished_ && (std::holds_alternative<state::KeysRequest>(request.body) ||
-                      std::holds_alternative<state::ReapRequest>(request.body) ||
-                      std::holds_alternative<state::EndLockDelayRequest>(request.body))) {
+  if (is_occupied() && (std::holds_alternative<state::KeysRequest>(request.body) ||
+                        std::holds_alternative<state::ReapRequest>(request.body) ||
+                        std::holds_alternative<state::EndLockDelayRequest>(request.body))) {
     return backlog_.push_front({.request = std::move(request)});
   }
   evaluate({.request = std::move(request)});

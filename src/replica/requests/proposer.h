@@ -9,6 +9,7 @@
 
 #include <deque>
 #include <expected>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -74,6 +75,8 @@ class Proposer final : private state::Admission {
   void begin(Epoch epoch, Bytes secret, Bytes record = {});
   void end();
   bool active() const { return evaluator_ != nullptr; }
+  // Requests wait while a new master reads the transactions that earlier ones have prepared.
+  bool is_catching_up() const { return is_catching_up_; }
   Epoch epoch() const { return epoch_; }
 
   // Requests of another replica. Ignored when they are not for this mastership.
@@ -88,8 +91,8 @@ class Proposer final : private state::Admission {
   // Proposes a change of the cell record that no client has requested. REQUIRES: active().
   void change_cell(state::CellRequest request) { own_request_first(std::move(request), SessionId()); }
 
-  // Evaluates what was held under this ticket, and what came behind it.
-  void release(uint64_t ticket);
+  // Evaluates what was held under this ticket, and what came behind it. `evaluated`: as in ReplicaPort::release().
+  void release(uint64_t ticket, std::function<void()> evaluated = [] {});
 
   // Evaluates what waits, as far as there is room in flight and time in this turn.
   void drain_backlog();
@@ -113,6 +116,7 @@ class Proposer final : private state::Admission {
  private:
   using Evaluated = std::variant<state::Transaction, state::Refusal, state::NotAdmitted>;
 
+  void catch_up();
   void handle(TakenRequest&& taken);
   void evaluate(TakenRequest&& taken, bool continues = false);
   void decode_slice(TakenRequest&& taken);
@@ -133,7 +137,8 @@ class Proposer final : private state::Admission {
   void answer(Confirmations::Answer answer);
   void handle_first(std::deque<TakenRequest> earlier);
   bool has_room() const;
-  bool has_capacity() const { return !unfinished_ && has_room() && ports_.time_left() > 0; }
+  bool is_occupied() const { return unfinished_ || is_catching_up_; }
+  bool has_capacity() const { return !is_occupied() && has_room() && ports_.time_left() > 0; }
   void close_ending_sessions();
   void refuse_late(const state::Request& request, const state::RequestTag& tag);
   void refuse_who_waited_long();
@@ -154,6 +159,7 @@ class Proposer final : private state::Admission {
   Streams streams_;
   std::deque<TakenRequest> backlog_;        // waiting for room in flight
   std::optional<TakenRequest> unfinished_;  // its evaluation continues, and the backlog waits for it
+  bool is_catching_up_ = false;
   bool offers_wait_for_tick_ = false;
   Holds holds_{clock_};
   Offers offers_;

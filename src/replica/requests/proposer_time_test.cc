@@ -13,6 +13,32 @@ class ProposerInSlices : public ProposerTest {
   int64_t time_left() override { return left; }
   void spend(int64_t nanoseconds) override { left -= nanoseconds; }
 
+  // Returns how many turns it took.
+  int run_until(const std::function<bool()>& is_done) {
+    int turns = 0;
+    for (; turns < 1000 && !is_done(); ++turns) {
+      left = 10'000;
+      proposer.on_tick();
+      settle();
+    }
+    EXPECT_TRUE(is_done());
+    return turns;
+  }
+  // Creates /a and the sessions 7 and 8, in the requests 1 to 3.
+  void begin_with_sessions() {
+    begin();
+    proposer.take(kPeer,
+                  from_peer(1, {create("/a"), open_session(SessionId(7), 1000), open_session(SessionId(8), 1000)}));
+    run_until([this] { return service.session_count() == 2; });
+  }
+  static state::MultiRequest many_writes() { return {{100, state::SetDataRequest{.path = "/a", .data = "many"}}}; }
+  void prepare_many_writes() {
+    begin_with_sessions();
+    const state::PrepareRequest prepare{.name = "p", .changes = many_writes(), .contents = std::vector<Zxid>(100)};
+    proposer.take(kPeer, from_peer(4, {{.session = SessionId(7), .body = prepare}}));
+    run_until([this] { return service.exists("/txn/held/p"); });
+  }
+
   int64_t left = 10'000;
 };
 
@@ -73,6 +99,54 @@ TEST_F(ProposerInSlices, M5_AMultiThatIsBeingDecodedStaysBehindAHeldWriteOfItsSe
   settle();
   EXPECT_EQ(service.stat("/a", {})->version, 301);
   EXPECT_EQ(service.get("/a", {})->data, "second");
+}
+
+TEST_F(ProposerInSlices, AReleasedMultiIsSlicedAndTheGateIsToldWhenItIsEvaluated) {
+  begin_with_sessions();
+  gate = [](const state::Transaction&) { return false; };
+  proposer.take(kPeer, from_peer(4, {{.session = SessionId(7), .body = many_writes()}}));
+  run_until([this] { return !tickets.empty(); });
+  gate = nullptr;
+  int told = 0;
+  proposer.release(tickets.at(0), [&] { ++told; });
+  EXPECT_GT(run_until([&] { return told > 0; }), 10);
+  EXPECT_EQ(service.stat("/a", {})->version, 100);
+  proposer.release(tickets.at(0), [&] { ++told; });
+  EXPECT_EQ(told, 2) << "also for an unknown ticket";
+}
+
+TEST_F(ProposerInSlices, M5_MultisThatWaitedForADecisionAreSlicedInOrder) {
+  prepare_many_writes();
+  const state::Request multi{.session = SessionId(8), .body = many_writes()};
+  proposer.take(kPeer, from_peer(5, {multi, multi, set("/a", "last", 200, SessionId(8))}));
+  run_until([this] { return proposer.figures().held == 3; });
+  proposer.take(kPeer,
+                from_peer(8, {{.session = SessionId(7), .body = state::DecideRequest{.name = "p", .commit = false}}}));
+  EXPECT_GT(run_until([this] { return service.get("/a", {})->data == "last"; }), 20);
+}
+
+TEST_F(ProposerInSlices, O3_ANewMasterReadsPreparedTransactionsInSlicesBeforeItTakesWrites) {
+  prepare_many_writes();
+  begin(3);
+  proposer.take(kPeer, from_peer(1, {set("/a", "early", -1, SessionId(8)), create("/b")}, 3));
+  EXPECT_GT(run_until([this] { return service.exists("/b"); }), 10);
+  EXPECT_EQ(proposer.figures().held, 1U);
+  EXPECT_EQ(service.stat("/a", {})->version, 0);
+}
+
+TEST_F(ProposerInSlices, NoSessionExpiresWhileANewMasterReadsPreparedTransactions) {
+  prepare_many_writes();
+  begin(3);
+  proposer.take(kPeer, from_peer(1, {resume_session(SessionId(8))}, 3));
+  left = 0;
+  for (int tick = 0; tick < 30; ++tick) {
+    now = now + Duration::millis(100);
+    proposer.on_tick();
+  }
+  left = 10'000'000;
+  proposer.drain_backlog();
+  run_until([this] { return !service.session(SessionId(7)); });
+  EXPECT_TRUE(service.session(SessionId(8)));
 }
 
 TEST_F(ProposerTest, OnlyItsOwnerKeepsASessionAlive) {

@@ -100,8 +100,8 @@ void Requests::sync(Completion done) {
   turns_.end_soon();
 }
 
-void Requests::release(uint64_t ticket) {
-  proposer_.release(ticket);
+void Requests::release(uint64_t ticket, std::function<void()> evaluated) {
+  proposer_.release(ticket, std::move(evaluated));
   turns_.end_soon();
 }
 
@@ -196,7 +196,7 @@ void Requests::on_tick() {
 
 void Requests::flush() {
   const env::Activity activity(world_.executor, "evaluating requests");
-  if (leads() && members_to_publish_) publish_members();
+  if (leads() && members_to_publish_ && !proposer_.is_catching_up()) publish_members();
   flushed_at_ = world_.clock.now();
   forwarder_.flush(service_.last_zxid(), driver_.applied(), flushed_at_);
   propose_gathered();

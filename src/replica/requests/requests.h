@@ -34,7 +34,7 @@ class Requests final : public env::PeerReceiver, private ProposerPorts, private 
   void submit(state::Request request, Completion done);
   void sync(Completion done);
   void set_gate(ChangeGate* gate) { gate_ = gate; }
-  void release(uint64_t ticket);
+  void release(uint64_t ticket, std::function<void()> evaluated);
   size_t outstanding() const { return forwarder_.outstanding(); }
   // Of the request that was submitted last.
   uint64_t last_number() const { return forwarder_.last_number(); }

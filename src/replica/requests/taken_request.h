@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 
 #include "base/ids.h"
@@ -22,6 +23,7 @@ struct TakenRequest {
   // then stands in for `request`. Held requests are always copies.
   std::shared_ptr<const state::Request> shared = nullptr;
   std::shared_ptr<state::UnreadOperations> unread = nullptr;  // of a long multi that another replica has forwarded
+  std::function<void()> evaluated = nullptr;                  // from Proposer::release()
 
   const state::Request& get() const { return shared != nullptr ? *shared : request; }
 };

@@ -36,7 +36,14 @@ class FakeReplica final : public ReplicaPort, private state::Admission {
   void remove_observer(ReplicaObserver*) override { observer_ = nullptr; }
   void pause_applying(bool is_paused) override { is_asked_to_pause = is_paused; }
   void set_gate(ChangeGate* gate) override { gate_ = gate; }
-  void release(uint64_t ticket) override {
+  void release(uint64_t ticket, std::function<void()> evaluated) override {
+    release(ticket);
+    if (!delays_releases) return evaluated();
+    after_release = std::move(evaluated);
+  }
+  bool delays_releases = false;
+  std::function<void()> after_release;  // The test calls it if releases are delayed.
+  void release(uint64_t ticket) {
     auto held = by_gate_.extract(ticket);
     if (held.empty()) return;
     released.push_back(ticket);

@@ -23,7 +23,9 @@ class RecordingReplica final : public replica::ReplicaPort, private replica::Rep
   void remove_observer(replica::ReplicaObserver* observer) override { replica_.remove_observer(observer); }
   void pause_applying(bool is_paused) override { replica_.pause_applying(is_paused); }
   void set_gate(replica::ChangeGate* gate) override { replica_.set_gate(gate); }
-  void release(uint64_t ticket) override { replica_.release(ticket); }
+  void release(uint64_t ticket, std::function<void()> evaluated) override {
+    replica_.release(ticket, std::move(evaluated));
+  }
   ReplicaId id() const override { return replica_.id(); }
   void sync(replica::Completion done) override { replica_.sync(std::move(done)); }
   uint64_t touch(SessionId id) override { return replica_.touch(id); }

@@ -17,13 +17,13 @@ size_t CacheTable::cached_by(SessionId session) const {
   return known == cached_by_.end() ? 0 : known->second.size();
 }
 
+bool CacheTable::may_be_cached(std::string_view path) const {
+  const auto round = rounds_.find(path);
+  return cachers_.contains(path) || (round != rounds_.end() && !round->second.waiting.empty());
+}
+
 bool CacheTable::admit(const std::vector<std::string_view>& paths, Zxid zxid) {
-  for (const std::string_view path : paths) {
-    if (cachers_.contains(path)) return false;
-    if (const auto round = rounds_.find(path); round != rounds_.end() && !round->second.waiting.empty()) return false;
-  }
-  // Recording so many names would take too long, so no name can be cached until the change is applied.
-  constexpr size_t kRecordedNamesMax = 1000;
+  if (std::ranges::any_of(paths, [this](std::string_view path) { return may_be_cached(path); })) return false;
   if (paths.size() > kRecordedNamesMax) return passed(zxid), true;
   for (const std::string_view path : paths) {
     changing_[path] = zxid;
@@ -45,7 +45,11 @@ CacheTable::Round& CacheTable::begin_round(std::string_view path) {
 
 void CacheTable::hold(const std::vector<std::string_view>& paths, Ticket ticket) {
   Held held;
-  held.paths.assign(paths.begin(), paths.end());  // first: they may be views of our own, which move below
+  const bool is_large = paths.size() > kRecordedNamesMax;
+  if (is_large) large_changes_.insert(ticket);
+  for (const std::string_view path : paths) {  // first: they may be views of our own, which move below
+    if (!is_large || may_be_cached(path)) held.paths.emplace_back(path);
+  }
   std::ranges::sort(held.paths);
   held.paths.erase(std::ranges::unique(held.paths).begin(), held.paths.end());
   for (const std::string& path : held.paths) {
@@ -150,6 +154,7 @@ void CacheTable::forget(Ticket ticket) {
     if (round->second.tickets.empty() && round->second.waiting.empty()) rounds_.erase(round);
   }
   tickets_.erase(held);
+  large_changes_.erase(ticket);
 }
 
 }  // namespace conclave::frontend::chubby

@@ -36,7 +36,7 @@ class CacheTable {
 
   // May a session begin to cache the name now? If so, tell `cached`.
   bool may_cache(std::string_view path) const {
-    return passed_ == Zxid() && !rounds_.contains(path) && !changing_.contains(path);
+    return passed_ == Zxid() && large_changes_.empty() && !rounds_.contains(path) && !changing_.contains(path);
   }
   void cached(std::string_view path, SessionId session);
   size_t cached_by(SessionId session) const;
@@ -83,6 +83,9 @@ class CacheTable {
   }
 
  private:
+  // Recording more names of one change would take too long. Instead, no name can be cached while it is under way.
+  static constexpr size_t kRecordedNamesMax = 1000;
+
   using Sessions = absl::btree_set<SessionId>;
   using Paths = absl::btree_set<std::string, std::less<>>;
   struct Round {
@@ -99,6 +102,7 @@ class CacheTable {
 
   // For one session that caches the name.
   static size_t bytes_of(std::string_view path) { return 200 + 2 * path.size(); }
+  bool may_be_cached(std::string_view path) const;
   Round& begin_round(std::string_view path);
   void one_less(Ticket ticket);
 
@@ -108,6 +112,7 @@ class CacheTable {
   absl::btree_map<std::string, Round, std::less<>> rounds_;
   std::deque<std::string> untold_;  // names whose rounds may have sessions that are not told yet
   absl::btree_map<Ticket, Held> tickets_;
+  absl::btree_set<Ticket> large_changes_;  // those of tickets_ that have more than kRecordedNamesMax names
   absl::btree_map<std::string, Zxid, std::less<>> changing_;  // admitted and not applied: the last such transaction
   std::deque<std::pair<Zxid, std::string>> admitted_;         // in order
   Zxid passed_;                                               // the last one, if it is not applied yet

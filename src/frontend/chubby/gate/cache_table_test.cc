@@ -54,8 +54,12 @@ TEST_F(CacheTableTest, G2_OnlyAChangeOfVeryManyNamesSuspendsAllCaching) {
   table.cached("/b", kA);
   paths.emplace_back("/b");
   EXPECT_FALSE(table.admit(paths, zxid(2)));
-  paths.back() = "/c";
+  EXPECT_EQ(hold_names(table, paths, 1).size(), 1U);
+  EXPECT_FALSE(table.may_cache("/c"));
+  table.acknowledged(kA, "/b");
+  EXPECT_THAT(table.take_ready(), ElementsAre(1));
   EXPECT_TRUE(table.admit(paths, zxid(2)));
+  table.forget(1);
   table.applied(zxid(1));
   EXPECT_EQ(table.closed(), 0U);
   EXPECT_FALSE(table.may_cache("/c"));

@@ -257,9 +257,8 @@ void Gate::release(uint64_t ticket) {
     if (unused_lists_.size() > kUnusedListsMax) unused_lists_.clear();  // their changes were refused
     unused_lists_.merge(search.mapped().lists);
   }
-  const auto life = alive_.watch();
-  replica_.release(ticket);
-  if (!life.expired()) cache_.forget(ticket);
+  // If its names could be cached again before it is evaluated, a busy reader would hold the change back for ever.
+  replica_.release(ticket, alive_.guard([this, ticket] { cache_.forget(ticket); }));
 }
 
 }  // namespace conclave::frontend::chubby

@@ -65,6 +65,20 @@ TEST_F(GateTest, H3_AChangeWaitsForEverySessionOfBefore) {
   EXPECT_EQ(hold(change(), 2), std::nullopt);
 }
 
+TEST_F(GateTest, G2_ANameStaysUncacheableUntilTheReleasedChangeIsEvaluated) {
+  begin();
+  sessions[SessionId(1)];
+  replica.delays_releases = true;
+  ASSERT_TRUE(gate.let_cache(SessionId(1), "/f", state::NodeKind::file));
+  ASSERT_TRUE(hold(change(), 1));
+  gate.acted_on(SessionId(1), {"/f"}, /*fail_over=*/false);
+  executor.run();
+  EXPECT_FALSE(gate.let_cache(SessionId(1), "/f", state::NodeKind::file));
+  ASSERT_TRUE(replica.after_release);
+  replica.after_release();
+  EXPECT_TRUE(gate.let_cache(SessionId(1), "/f", state::NodeKind::file));
+}
+
 TEST_F(GateTest, WhoMayHaveTheNameIsNamed) {
   begin();
   sessions[SessionId(1)];

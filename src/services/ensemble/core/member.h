@@ -35,7 +35,7 @@ class Member final : public replica::ReplicaPort, private RoleHost {
   void add_observer(replica::ReplicaObserver* observer) override { state_.observers().push_back(observer); }
   void remove_observer(replica::ReplicaObserver* observer) override { std::erase(state_.observers(), observer); }
   void set_gate(replica::ChangeGate*) override {}  // other leaders know of none
-  void release(uint64_t) override {}
+  void release(uint64_t, std::function<void()> evaluated) override { evaluated(); }
   ReplicaId id() const override { return id_; }
   void submit(state::Request request, replica::Completion done) override;
   void sync(replica::Completion done) override;

@@ -427,6 +427,10 @@ Evaluator::Evaluator(const Service& service, Epoch epoch, EvaluatorSettings sett
 }
 Evaluator::~Evaluator() = default;
 
+bool Evaluator::catch_up(Budget& budget) {
+  return impl_->promises.read_some(budget);
+}
+
 std::variant<Transaction, Refusal, NotAdmitted> Evaluator::evaluate(const Request& request,
                                                                     const EvaluateContext& context) {
   impl_->request_now = &request;
@@ -437,6 +441,7 @@ std::variant<Transaction, Refusal, NotAdmitted> Evaluator::evaluate(const Reques
   }
   const bool starts = std::holds_alternative<EpochStartRequest>(request.body);
   CONCLAVE_ASSERT(starts || impl_->counter > 0);
+  if (Budget all = Budget::unlimited(); !starts && !impl_->promises.held().has_read_all()) catch_up(all);
   if (starts && (impl_->counter > 0 || request.session != SessionId()))
     return impl_->refuse(failed(OpKind::none, Code::bad_arguments));
   if (impl_->counter == std::numeric_limits<uint32_t>::max()) {

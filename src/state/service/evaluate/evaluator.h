@@ -89,6 +89,9 @@ class Evaluator {
   // applied; epoch > service.last_zxid().epoch(). The first request must be EpochStartRequest.
   Evaluator(const Service& service, Epoch epoch, EvaluatorSettings settings);
   ~Evaluator();
+  // Reads the transactions that earlier masters have prepared, and returns true after the last one. The first request
+  // after EpochStartRequest reads whatever is left, in one step.
+  bool catch_up(Budget& budget);
 
   // Pure but for the overlay: a returned transaction is part of the speculative view from then on and must be proposed,
   // in order. It points to data in the request, and of promises here: good until the next call. Sequence numbers,

@@ -13,6 +13,17 @@ namespace {
 template <class Change, class... Kinds>
 constexpr bool kIsOneOf = (std::is_same_v<Change, Kinds> || ...);
 
+std::vector<MultiRequest::Op> changes_in(const std::string& node, const Acl& acl, BytesView data) {
+  if (!is_promise(acl)) return {};  // anybody's
+  auto request = decode_promise(data);
+  if (request) return std::move(std::get<MultiRequest>(request->body).ops);
+  log::error("state",
+             "cannot decode a prepared transaction (two-phase commit), so the znodes that it changes are not "
+             "locked against other writes",
+             {{"node", node}, {"reason", request.error().message}});
+  return {};
+}
+
 }  // namespace
 
 std::string held_node(std::string_view name) {
@@ -46,12 +57,27 @@ void HeldNodes::visit_needs(const Change& change, Visit visit) {
   }
 }
 
-HeldNodes::HeldNodes(const ServiceState& state) {
+HeldNodes::HeldNodes(const ServiceState& state) : state_(state) {
   const Node* const directory = state.tree.find(commit::kHeldDirectory);
   if (directory == nullptr || !directory->extension) return;
-  for (const Node* const node : directory->extension->children) {
-    begin(held_node(node->name()), *state.acls.get(node->acl), node->data());
+  for (const Node* const node : directory->extension->children) unread_nodes_.push_back(held_node(node->name()));
+}
+
+bool HeldNodes::read_some(Budget& budget) {
+  for (; !unread_nodes_.empty(); budget.spend(2 * cost::kUpdate)) {
+    if (budget.is_spent()) return false;
+    const std::string& path = unread_nodes_.back();
+    if (unread_changes_.empty()) {
+      const Node& node = *state_.tree.find(path);
+      unread_changes_ = changes_in(path, *state_.acls.get(node.acl), node.data());
+      budget.spend(unread_changes_.size() * cost::kItem + node.data().size());
+    } else {
+      hold(path, unread_changes_.back());
+      unread_changes_.pop_back();
+    }
+    if (unread_changes_.empty()) unread_nodes_.pop_back();
   }
+  return true;
 }
 
 const std::string* HeldNodes::in_the_way_of(const FactBody& fact) const {
@@ -78,15 +104,7 @@ void HeldNodes::proposed(const Transaction& txn) {
 
 void HeldNodes::begin(const std::string& node, const Acl& acl, BytesView data) {
   if (node == ahead_) return ahead_.clear();
-  if (!is_promise(acl)) return;  // anybody's
-  const auto request = decode_promise(data);
-  if (!request) {
-    return log::error("state",
-                      "cannot decode a prepared transaction (two-phase commit), so the znodes that it changes are not "
-                      "locked against other writes",
-                      {{"node", node}, {"reason", request.error().message}});
-  }
-  for (const MultiRequest::Op& op : std::get<MultiRequest>(request->body).ops) hold(node, op);
+  for (const MultiRequest::Op& op : changes_in(node, acl, data)) hold(node, op);
 }
 
 void HeldNodes::hold(const std::string& node, const MultiRequest::Op& op) {

@@ -13,6 +13,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/work/budget.h"
 #include "state/service/service_state.h"
 #include "state/txn/transaction.h"
 
@@ -21,6 +22,10 @@ namespace conclave::state {
 class HeldNodes {
  public:
   explicit HeldNodes(const ServiceState& state);
+  // Reads the promises that the state had at construction, and returns true after the last one. Until then, the table
+  // is incomplete and the tree must not change.
+  bool read_some(Budget& budget);
+  bool has_read_all() const { return unread_nodes_.empty(); }
 
   bool any() const { return !promises_.empty(); }
   // The node of a promise that has to be decided before the fact may be; null: none is in its way.
@@ -49,6 +54,9 @@ class HeldNodes {
   void hold(const std::string& node, const MultiRequest::Op& op);
   void end(const std::string& node);
 
+  const ServiceState& state_;
+  std::vector<std::string> unread_nodes_;
+  std::vector<MultiRequest::Op> unread_changes_;  // of the last of those nodes
   std::string ahead_;
   std::set<Hold> holds_;
   std::map<std::string, std::vector<std::set<Hold>::iterator>, std::less<>> promises_;  // by node

@@ -19,6 +19,7 @@ class Promises {
   Promises(const ServiceState& state, const Overlay& overlay) : held_(state), overlay_(overlay) {}
 
   const HeldNodes& held() const { return held_; }
+  bool read_some(Budget& budget) { return held_.read_some(budget); }
   void proposed(const Transaction& txn) { held_.proposed(txn); }
 
   // The steps of a PrepareRequest, in this order. end_trial() may also come early.
