@@ -6,11 +6,11 @@
 #include <cstdlib>
 #include <exception>
 #include <fmt/format.h>
+#include <poll.h>
 #include <string>
 #include <string_view>
 #include <sys/ioctl.h>
 #include <sys/prctl.h>
-#include <sys/stat.h>
 #include <unistd.h>
 #include <vector>
 
@@ -161,8 +161,8 @@ void exit_cleanly_if_output_fails() {
 // A reader that closes its pipe early, as `head` does, has lost nothing.
 bool has_lost_output() {
   if (std::fflush(stdout) == 0 && std::ferror(stdout) == 0) return false;
-  struct stat output{};
-  return fstat(STDOUT_FILENO, &output) == 0 && !S_ISFIFO(output.st_mode) && !S_ISSOCK(output.st_mode);
+  pollfd output{.fd = STDOUT_FILENO, .events = 0, .revents = 0};
+  return poll(&output, 1, 0) == 0;  // It reports only that either end is closed.
 }
 
 int run_program(Words words, char** argv) {
