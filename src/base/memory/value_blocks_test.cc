@@ -19,6 +19,11 @@ TEST(ValueBlocks, AValueOf2KiBWastesLittleAndMovingValuesEmptiesTheSlabs) {
 
   for (size_t n = 0; n < kCount; ++n) n % 10 == 0 ? kept.push_back(blocks[n]) : ValueBlocks::free(blocks[n], kBytes);
   EXPECT_GT(values.slab_bytes(), kCount * 2000);
+  const size_t sparse_bytes = values.slab_bytes();
+  blocks.resize(kCount / 2);
+  for (void*& block : blocks) block = values.allocate(kBytes);
+  EXPECT_EQ(values.slab_bytes(), sparse_bytes) << "freed slots are reused";
+  for (void* const block : blocks) ValueBlocks::free(block, kBytes);
   for (void*& block : kept) ValueBlocks::free(std::exchange(block, values.allocate(kBytes)), kBytes);
   EXPECT_LT(values.slab_bytes(), kept.size() * 2500);
   for (void* const block : kept) ValueBlocks::free(block, kBytes);

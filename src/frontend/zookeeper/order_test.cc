@@ -44,6 +44,18 @@ TEST_F(FrontEndTest, PipelinedWritesAreSubmittedAtOnceAndAnsweredInOrder) {
   EXPECT_TRUE(client.quiet());
 }
 
+TEST_F(FrontEndTest, ALongMultiKeepsItsPlaceBehindAnUnansweredWrite) {
+  TestClient client = connected();
+  wire::MultiRequest multi;
+  multi.ops.assign(10'000, {OpCode::set_data, wire::SetDataRequest{"/a", "x"}});
+  replica.hold = true;
+  client.send_raw(TestClient::request(1, OpCode::create, wire::CreateRequest{"/a", "", kOpen}) +
+                  TestClient::multi(2, multi) + TestClient::request(3, OpCode::exists, PathWatchRequest{"/a"}));
+  replica.let_go();
+  executor.advance(Duration::seconds(1));
+  for (const int32_t xid : {1, 2, 3}) EXPECT_EQ(client.next().header.xid, xid);
+}
+
 // A sync's barrier lies before the session's later writes, so that a read behind the sync must not see them. They stay
 // here until the sync is answered.
 TEST_F(FrontEndTest, WritesBehindASyncAreSubmittedWhenTheReadsBehindItAreAnswered) {

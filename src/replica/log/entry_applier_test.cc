@@ -2,8 +2,10 @@
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <set>
 
 #include "replica/testing/cell.h"
+#include "sim/world/loop.h"
 #include "storage/inspect.h"
 
 namespace conclave::replica::entry_applier_test {
@@ -40,16 +42,20 @@ TEST(Batches, NoSnapshotOrDigestIsOfAHalfAppliedEntry) {
   const ReplicaId slow = cell.follower();
   const Zxid before = cell.at(slow).state().last_zxid();
   cell.process(slow).world.executor.jobs().set_slice(Duration::micros(5));
-  size_t snapshots = 0;
+  std::set<std::string> snapshots;
   for (int round = 0; round < 100; ++round) {
+    if (round >= 50) {  // The idle replicas report their digests, and then a tick falls within an entry.
+      static_cast<sim::Executor&>(cell.process(slow).world.executor).charge_for_work(200);
+      cell.world.run_for(Duration::micros(31'700));
+    }
     ASSERT_EQ(write_together(cell, 256), 4U);
     const auto files = storage::list_snapshots(cell.process(slow).world.files, "snapshots").value();
     for (const auto& file : files) {
       EXPECT_EQ((storage::parse_snapshot_name(file.name, CellId())->meta.zxid.value - before.value) % 64, 0U);
-      ++snapshots;
+      snapshots.insert(file.name);
     }
   }
-  EXPECT_GT(snapshots, 100U) << "snapCount counts transactions";
+  EXPECT_GT(snapshots.size(), 10U) << "snapCount counts transactions";
   for (const ReplicaId id : cell.ids) EXPECT_EQ(cell.at(id).status().digests.differences, 0U);
 }
 

@@ -51,8 +51,8 @@ TEST_F(EtcdLockTest, AWaiterDoesNotPassAContenderOfAnotherReplica) {
   lock(11);
   world.elsewhere(keys::testing::txn(keys::PutRequest{.key = "l/other"}));
   const uint64_t last = lock(12);
-  unlock("l/a");
   unlock("l/b");
+  unlock("l/a");
   EXPECT_EQ(client.status(last), "open");
   unlock("l/other");
   EXPECT_EQ(client.status(last), "");
@@ -67,7 +67,7 @@ TEST_F(EtcdLockTest, JoiningALongQueueDoesNotSearchIt) {
     return world.executor.work - before;
   };
   const int64_t first = work_of_joining(10);
-  EXPECT_LT(work_of_joining(11), first / 10);
+  EXPECT_LT(work_of_joining(11), first / 100);
 }
 
 TEST_F(EtcdLockTest, AWaiterThatLeavesGivesUpItsPlaceAndLetsNobodyPass) {

@@ -16,7 +16,7 @@ using ::testing::HasSubstr;
 
 // The server, and a client that speaks HTTP/2 to its port.
 struct Direct {
-  explicit Direct(bool serves = true) : world({}, serves) {
+  explicit Direct(bool serves = true, bool audits = true) : world({}, serves, audits) {
     client.on_message = [this](int32_t id, BytesView message) { messages[id].emplace_back(message); };
     client.on_end = [this](int32_t id, const http2::GrpcClient::Ending& ending) { endings[id] = ending; };
   }
@@ -76,7 +76,7 @@ TEST(EtcdHttp2, CallsAreServedAfterAProxyLineAndByteByByte) {
 
 // A sort order makes a read take the general path, and means nothing for one key.
 TEST(EtcdHttp2, APlainGetHasTheResponseOfAGeneralRange) {
-  Direct direct;
+  Direct direct(/*serves=*/true, /*audits=*/false);  // Audited reads always take the general path.
   direct.world.elsewhere(keys::GrantRequest{7, 600});
   direct.world.elsewhere(txn(put("empty", ""), put("leased", "v", 7), put("long", Bytes(9000, 'x')), put("deleted")));
   direct.world.elsewhere(txn(put("medium", Bytes(300, 'x')), keys::DeleteRequest{"deleted"}));

@@ -24,7 +24,7 @@ namespace api = wire::etcd;
 
 class World final : env::Worker {
  public:
-  explicit World(Settings settings = {}, bool serves = true) {
+  explicit World(Settings settings = {}, bool serves = true, bool audits = true) {
     replica.is_serving = serves;
     settings.listen = {{"127.0.0.1", 2379}};
     settings.url = "http://a:2379";
@@ -34,7 +34,7 @@ class World final : env::Worker {
                                               replica,
                                               this,
                                               {.log_n = 1, .r = 1, .p = 1},
-                                              &audit_log,
+                                              audits ? &audit_log : nullptr,
                                               [this] { return state_bytes_max; },
                                               [this](ReplicaId to) -> Result<> {
                                                 transfers.push_back(to);
