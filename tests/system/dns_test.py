@@ -86,6 +86,7 @@ def records(c, server):
         server.expect(f"{transport} {ZONE} NS", "NOERROR", [f"{ZONE}. 0 IN NS ns.{ZONE}."])
         server.expect(f"{transport} {ZONE} SOA", "NOERROR",
                       [f"{ZONE}. 0 IN SOA ns.{ZONE}. hostmaster.{ZONE}. 1 3600 600 86400 0"])
+    server.expect(f"{ZONE} ixfr=1", "REFUSED", [])
     server.expect(f"-c CH web.{ZONE} A", "REFUSED", [])
     server.expect(f"+edns=1 +noednsnegotiation web.{ZONE} A", "BADVERS", [])
 
@@ -131,6 +132,10 @@ def members(c, server):
         clients[0].stop()
         server.expect(f"pool.{ZONE} SRV", "NOERROR", [line[1]])
         server.expect(f"member1.pool.{ZONE} SRV", "NXDOMAIN", [])
+        server.expect(f"member2.pool.{ZONE} SRV", "NOERROR", ["member2." + line[1]])
+        clients[1].stop()
+        c.good("put", "-p", "/dns/pool/member2/@", "A 10.0.0.3")  # A directory takes the name of the file.
+        server.expect(f"member2.pool.{ZONE} A", "NOERROR", [f"member2.pool.{ZONE}. 0 IN A 10.0.0.3"])
     finally:
         for client in clients:
             client.stop()

@@ -158,10 +158,11 @@ std::variant<Query, Refused, Dropped> read_query(BytesView message) {
   const auto refuse = [&](Rcode why) { return Refused{.query = std::move(query), .rcode = why}; };
   if (query.opcode != LDNS_PACKET_QUERY) return refuse(Rcode::not_implemented);
   const uint16_t questions = u16_at(message, 4);
-  const uint16_t others = u16_at(message, 6) | u16_at(message, 8);
+  const uint16_t answers = u16_at(message, 6), authorities = u16_at(message, 8);
   const uint16_t additional = u16_at(message, 10);
   // One question (RFC 9619), and nothing but EDNS, a signature and the like beside it.
-  if (questions != 1 || others != 0 || additional > kAdditionalMax || message.size() > kQueryBytesMax) {
+  if (questions != 1 || answers != 0 || authorities > 1 || additional > kAdditionalMax ||
+      message.size() > kQueryBytesMax) {
     return refuse(Rcode::format_error);
   }
   std::optional<Name> name = Name::read(message, kHeaderBytes);
@@ -175,6 +176,7 @@ std::variant<Query, Refused, Dropped> read_query(BytesView message) {
   const size_t end = kHeaderBytes + name->wire().size();
   const uint16_t type = u16_at(message, end);
   if (type == kTypeOpt || type == 0) return refuse(Rcode::format_error);
+  if (authorities != 0 && type != LDNS_RR_TYPE_IXFR) return refuse(Rcode::format_error);  // RFC 1995 sends an SOA.
   query.question =
       Question{.name = std::move(*name), .type = static_cast<Type>(type), .klass = u16_at(message, end + 2)};
   if (options == 0) return query;

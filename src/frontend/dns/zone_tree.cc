@@ -79,7 +79,11 @@ void ZoneTree::look_up(const Name& name, Done done) {
   if (!path) return done(NodeRecords());
   const KnownNode* const known = known_.find(*path);
   if (known != nullptr && known->ephemeral) return look_up_ephemeral(*path, std::move(done));
-  view(*path, kAttempts, [this, path = *path, done = std::move(done)](Outcome<View> view) mutable {
+  look_up_node(*path, std::move(done));
+}
+
+void ZoneTree::look_up_node(const std::string& path, Done done) {
+  view(path, kAttempts, [this, path, done = std::move(done)](Outcome<View> view) mutable {
     if (!view) return done(std::unexpected(std::move(view.error())));
     if (view->directory) return gather(path, view->listing, std::move(done));
     NodeRecords node{.exists = view->exists};
@@ -88,7 +92,7 @@ void ZoneTree::look_up(const Name& name, Done done) {
   });
 }
 
-// Whatever it is now, it is not opened unless its contents are new (Z2).
+// If it is still a file, it is not opened unless its contents are new (Z2).
 void ZoneTree::look_up_ephemeral(const std::string& path, Done done) {
   const size_t slash = path.rfind('/');
   const std::string directory = slash == 0 ? "/" : path.substr(0, slash);
@@ -99,6 +103,7 @@ void ZoneTree::look_up_ephemeral(const std::string& path, Done done) {
       forget(path);
       return done(NodeRecords());
     }
+    if (entry->stat.directory) return look_up_node(path, std::move(done));
     read_listed(path, entry->stat, [done = std::move(done)](Outcome<Records> records) mutable {
       if (!records) return done(std::unexpected(std::move(records.error())));
       done(NodeRecords{.exists = *records != nullptr, .parts = {*records}});

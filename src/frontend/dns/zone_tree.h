@@ -50,6 +50,7 @@ class ZoneTree final : public ZoneSource {
   void open(const std::string& path, int attempts, Viewed done);
   void use(const std::string& path, conclave::chubby::HandleId handle, bool directory, int attempts, Viewed done);
   void look_again(const std::string& path, int attempts, const conclave::chubby::CallError& error, Viewed done);
+  void look_up_node(const std::string& path, Done done);
   void look_up_ephemeral(const std::string& path, Done done);
   void gather(const std::string& path, const conclave::chubby::Directory& listing, Done done);
   // Records of a file that was listed with this stat; null if it has gone since.
