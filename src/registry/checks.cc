@@ -154,12 +154,12 @@ class Checks::Watched {
     Service service = spec_.service();
     service.passing = true;
     for (const auto& check : checks_) {
-      if (!check->health()) return;  // K2
-      if (*check->health() || !service.passing) continue;
+      if (!check->health() || *check->health() || !service.passing) continue;
       service.passing = false;
       service.reason = check->health()->error().message;
     }
-    tell_(service.key(), &service);
+    const auto has_result = [](const auto& check) { return check->health().has_value(); };
+    if (!service.passing || std::ranges::all_of(checks_, has_result)) tell_(service.key(), &service);  // K2
   }
 
   const Tell& tell_;

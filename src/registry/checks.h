@@ -3,8 +3,8 @@
 //
 // Invariants:
 //   K1  A check is not begun again before it has ended; it ends within its patience.
-//   K2  A service is told of when each of its checks has had a result, so that nobody hears of a failure that is only a
-//       beginning. It fails when a check has failed `failures` times running, and passes again at the first success.
+//   K2  A service is announced when a check fails or all of them pass, so that a check without a result is never taken
+//       for either. It fails when a check has failed `failures` times running, and passes again at the first success.
 #pragma once
 
 #include <cstdint>

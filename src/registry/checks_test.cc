@@ -200,6 +200,14 @@ TEST_F(ChecksTest, AllOfThemHaveToPass) {
   EXPECT_THAT(told(), ElementsAre("web passes"));
 }
 
+TEST_F(ChecksTest, K2_AFailureAfterAReloadDoesNotWaitForTheOtherChecks) {
+  use({});
+  serve(503);
+  use({{.what = TtlCheck{}}, {.what = HttpCheck{.address = kServer}, .failures = 1}});
+  world_.run_for(Duration::seconds(1));
+  EXPECT_THAT(told(), ElementsAre("web passes", "web fails"));
+}
+
 TEST_F(ChecksTest, WhatIsTheSameGoesOnAsItIs) {
   use({{.what = TtlCheck{}}});
   checks_.renew("web", {});
