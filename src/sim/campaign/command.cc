@@ -124,7 +124,8 @@ void declare_sim(CommandLine* command) {
                    "busy (overloaded machines), disasters (loss of most or all disks), transactions (across databases "
                    "and cells), standard (five ordinary replicas), gossip (without a cell), flows, groups (process "
                    "groups), mirrors, spread (several cells as one namespace), rollouts, digests (corrupted replica "
-                   "state), keys (the etcd v3 API), archives (log archiving and restore), repair (automatic repair), "
+                   "state), keys (the etcd v3 API), bulk (a large keyspace), "
+                   "archives (log archiving and restore), repair (automatic repair), "
                    "health (faults that never heal)")
       ->choices({"swarm",    "locks",  "proxies", "members",  "meetings", "busy",   "disasters", "transactions",
                  "standard", "gossip", "flows",   "groups",   "mirrors",  "spread", "rollouts",  "tenants",
