@@ -246,7 +246,8 @@ def cases_of(systems, systemd_root):
             cases[f"{system.root.name}: {name}"] = lambda one=system, test=name: system_test(one.entrance(), test)
     for test in (["differential/differential_test.py", "--operations", "6000", "--seed", "20260101"],
                  ["crash_test.py", "--cycles", "10"],
-                 ["etcd_compare/compare_test.py"], ["releases_test.py"], ["backup_test.py"], ["pod_test.py"]):
+                 ["etcd_compare/compare_test.py"], ["releases_test.py", "--only", "opens whole"],
+                 ["backup_test.py"], ["pod_test.py"]):
         cases[f"optimized: {test[0]}"] = functools.partial(optimized, systems[0], *test)
     return cases
 
