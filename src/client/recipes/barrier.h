@@ -24,15 +24,21 @@ class Barrier {
   // `name` is this member's, and not kOpen.
   void wait(std::string name, Completion<void> done) {
     done_ = std::move(done);
-    presence_.join(std::move(name), {}, [this](const Outcome<void>& joined) {
-      if (!joined && joined.error().code != CallCode::node_exists) return finish(joined);
-      presence_.watch();
-    });
+    name_ = std::move(name);
+    join();
   }
 
  private:
+  void join() {
+    presence_.join(name_, {}, [this](const Outcome<void>& joined) {
+      if (!joined && joined.error().code != CallCode::node_exists) return finish(joined);
+      name_is_taken_ = !joined;
+      presence_.watch();
+    });
+  }
   void on_members(const std::vector<std::string>& names) {
     if (std::ranges::find(names, kOpen) != names.end()) return finish({});
+    if (std::ranges::find(names, name_) == names.end() && std::exchange(name_is_taken_, false)) join();
     if (names.size() < count_ || opening_) return;
     opening_ = true;
     RecipeFile& directory = presence_.directory();
@@ -52,6 +58,8 @@ class Barrier {
   }
 
   size_t count_;
+  std::string name_;
+  bool name_is_taken_ = false;  // by an earlier run of this member, until its session expires
   bool opening_ = false;
   Completion<void> done_;
   Presence presence_;

@@ -92,7 +92,12 @@ void ConfigSet::read_version(const std::shared_ptr<Reading>& reading) {
 void ConfigSet::read_files(const std::shared_ptr<Reading>& reading) {
   if (reading->names.empty()) {
     service_.close(std::exchange(reading->directory, HandleId()), nullptr);
-    return answer<Version>(reading->done, std::move(reading->version));
+    // A version that has been replaced may have lost files before they were listed.
+    return with_pointer(pointer_.guarded([this, reading](const Outcome<Contents>& pointer) {
+      if (!pointer) return again(reading, pointer.error());
+      if (number_of(pointer->contents) != reading->version.number) return again(reading, {.code = CallCode::no_node});
+      answer<Version>(reading->done, std::move(reading->version));
+    }));
   }
   service_.open(reading->directory, reading->names.back(), {},
                 pointer_.opening([this, reading](const Outcome<Opened>& opened) {

@@ -6,28 +6,41 @@ void Election::run(const Bytes& identity, std::function<void(const CallError&)> 
   const auto give_up = [failed = std::move(failed)](const CallError& why) {
     if (failed) failed(why);
   };
-  look();
-  file_.with<Acquired>(file_.guarded([this, identity, give_up](Outcome<Acquired> acquired) {
+  const auto has_resigned = [this, before = resignations_] { return resignations_ != before; };
+  const auto on_written = [=, this](const Outcome<Stat>& written) {
+    if (has_resigned()) return give_up({.code = CallCode::cancelled});
+    if (!written) {
+      sequencer_.clear();
+      file_.service().release(file_.handle(), nullptr);
+      return give_up(written.error());
+    }
+    if (sequencer_.empty()) return give_up({.code = CallCode::handle_invalid});
+    elected_ = true;
+    tell({.identity = identity, .self = true, .sequencer = sequencer_});
+  };
+  const auto on_acquired = [=, this](Outcome<Acquired> acquired) {
+    if (has_resigned()) return give_up({.code = CallCode::cancelled});
     acquiring_ = CallId();
     if (!acquired) return give_up(acquired.error());
-    sequencer_ = acquired->sequencer;
-    file_.with<Stat>(file_.guarded([this, identity, give_up](const Outcome<Stat>& written) {
-      if (!written) return give_up(written.error());
-      elected_ = true;
-      tell({.identity = identity, .self = true, .sequencer = sequencer_});
-    }),
-                     [this, identity](HandleId handle, Completion<Stat> done) {
-                       file_.service().set_contents(handle, identity, std::nullopt, std::move(done));
-                     });
-  }),
-                       [this](HandleId handle, Completion<Acquired> done) {
-                         acquiring_ = file_.service().acquire(handle, LockMode::exclusive, std::move(done));
-                       });
+    sequencer_ = std::move(acquired->sequencer);
+    file_.with<Stat>(file_.guarded(on_written), [this, identity](HandleId handle, Completion<Stat> done) {
+      file_.service().set_contents(handle, identity, std::nullopt, std::move(done));
+    });
+  };
+  look();
+  file_.with<Acquired>(file_.guarded(on_acquired), [=, this](HandleId handle, Completion<Acquired> done) {
+    if (has_resigned()) return give_up({.code = CallCode::cancelled});
+    acquiring_ = file_.service().acquire(handle, LockMode::exclusive, std::move(done));
+  });
 }
 
 void Election::resign(Completion<void> done) {
-  if (acquiring_ != CallId()) file_.service().cancel(std::exchange(acquiring_, CallId()));
-  if (!std::exchange(elected_, false))
+  ++resignations_;
+  elected_ = false;
+  // A call that cannot be cancelled any more may have been granted.
+  if (acquiring_ != CallId() && !file_.service().cancel(std::exchange(acquiring_, CallId())))
+    file_.service().release(file_.handle(), nullptr);
+  if (std::exchange(sequencer_, {}).empty())
     return file_.with<void>(std::move(done), [](HandleId, Completion<void> then) {
       if (then) then({});
     });
@@ -48,9 +61,8 @@ void Election::look() {
 }
 
 void Election::on_file_gone() {
-  if (!std::exchange(elected_, false)) return;
   sequencer_.clear();
-  tell({});
+  if (std::exchange(elected_, false)) tell({});
 }
 
 void Election::tell(Primary primary) {

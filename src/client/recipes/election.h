@@ -25,16 +25,8 @@ class Election {
   // more: its file was removed, and its lock with it.
   using Listener = std::function<void(const Primary&)>;
 
-  [[nodiscard(
-      "the process leaves the election, and resigns if it is the leader, when this object is destroyed")]] Election(LockService&
-                                                                                                                        service,
-                                                                                                                    std::string
-                                                                                                                        name,
-                                                                                                                    Listener
-                                                                                                                        listener,
-                                                                                                                    uint32_t
-                                                                                                                        lock_delay_ms =
-                                                                                                                            0)
+  [[nodiscard("the process leaves the election, and resigns if it is the leader, when this object is destroyed")]]
+  Election(LockService& service, std::string name, Listener listener, uint32_t lock_delay_ms = 0)
       : listener_(std::move(listener)),
         file_(service, std::move(name),
               {.mode = {.read = true, .write = true},
@@ -66,7 +58,8 @@ class Election {
   bool known_ = false;  // primary_ was told
   bool elected_ = false;
   CallId acquiring_;
-  std::string sequencer_;
+  uint64_t resignations_ = 0;
+  std::string sequencer_;  // It is empty unless the lock is held.
   RecipeFile file_;
 };
 

@@ -19,6 +19,11 @@ using testing::IsEmpty;
 
 class RecipesTest : public FakeTest {
  protected:
+  // After some turns of the loop.
+  void later(int turns, std::function<void()> what) {
+    if (turns == 0) return what();
+    executor.post([this, turns, what = std::move(what)]() mutable { later(turns - 1, std::move(what)); });
+  }
   Election::Listener see(std::string who) {
     return [this, who = std::move(who)](const Election::Primary& primary) {
       log.push_back(fmt::format("{}: {}{}", who, primary.identity, primary.self ? " (self)" : ""));
@@ -74,6 +79,23 @@ TEST_F(RecipesTest, APrimaryWhoseFileIsRemovedIsToldThatItIsNoMore) {
   settle();
   EXPECT_THAT(log, ElementsAre("a: ", "a: host-a (self)", "a: "));
   EXPECT_FALSE(mine.elected());
+}
+
+TEST_F(RecipesTest, ResigningAtAnyMomentLeavesTheLockToOthers) {
+  for (int turns = 0; turns < 12; ++turns) {
+    const std::string name = fmt::format("/leader{}", turns);
+    Election mine(a, name, nullptr);
+    Election theirs(b, name, nullptr);
+    mine.run("host-a", nullptr);
+    later(turns, [&] { mine.resign(record<void>("resigned")); });
+    settle();
+    EXPECT_EQ(cell.contents(name), "") << turns;
+    theirs.run("host-b", nullptr);
+    settle();
+    EXPECT_FALSE(mine.elected()) << turns;
+    EXPECT_TRUE(theirs.elected()) << turns;
+    EXPECT_THAT(std::exchange(log, {}), ElementsAre("resigned: ok"));
+  }
 }
 
 TEST_F(RecipesTest, ACandidateResigns) {  // CH-53, CH-98
@@ -211,6 +233,22 @@ TEST_F(RecipesTest, Barrier) {
   EXPECT_EQ(log.back(), "late: ok");
 }
 
+TEST_F(RecipesTest, ARestartedMemberOfABarrierCountsAfterItsOldFileIsGone) {
+  auto crashed = std::make_unique<Barrier>(a, "/barrier", 2);
+  crashed->wait("x", nullptr);
+  settle();
+  Barrier restarted(b, "/barrier", 2);
+  restarted.wait("x", record<void>("x"));
+  settle();
+  crashed.reset();
+  settle();
+  EXPECT_THAT(log, IsEmpty());
+  Barrier other(a, "/barrier", 2);
+  other.wait("y", record<void>("y"));
+  settle();
+  EXPECT_THAT(log, testing::UnorderedElementsAre("x: ok", "y: ok"));
+}
+
 TEST_F(RecipesTest, Semaphore) {
   Fake third(cell, executor);
   Semaphore one(a, "/permit", 2, 0);
@@ -234,11 +272,6 @@ class ConfigSetTest : public RecipesTest {
  protected:
   using Files = std::map<std::string, Bytes>;
 
-  // After some turns of the loop.
-  void later(int turns, std::function<void()> what) {
-    if (turns == 0) return what();
-    executor.post([this, turns, what = std::move(what)]() mutable { later(turns - 1, std::move(what)); });
-  }
   Completion<ConfigSet::Version> read_into(ConfigSet::Version* out) {
     return [out](Outcome<ConfigSet::Version> read) { *out = std::move(read.value()); };
   }
@@ -281,6 +314,27 @@ TEST_F(ConfigSetTest, OneOfTwoPublishersWins) {  // CH-48
   mine.publish(0, {}, record<uint64_t>("late"));
   settle();
   EXPECT_EQ(log.back(), "late: the node's generation (version) is not the expected one");
+}
+
+TEST_F(ConfigSetTest, AHalfRemovedVersionIsNeverReturned) {
+  for (int turns = 0; turns < 12; ++turns) {
+    const std::string name = fmt::format("/config{}", turns);
+    ConfigSet set(b, name);
+    set.publish(0, {{"x", "1"}, {"y", "1"}}, nullptr);
+    settle();
+    ASSERT_TRUE(open(a, name + "/2", {.creation = Creation::must, .directory = true}));
+    const auto pointer = open(a, name + "/current", {.mode = {.write = true}});
+    const auto file = open(a, name + "/1/x", {.mode = {.write = true}});
+    ConfigSet::Version version;
+    set.read(read_into(&version));
+    later(turns, [&] {
+      a.set_contents(pointer->handle, "2", std::nullopt, nullptr);
+      a.remove(file->handle, nullptr);
+    });
+    settle();
+    EXPECT_NE(version.number, 0U);
+    EXPECT_EQ(version.files.size(), version.number == 1 ? 2U : 0U) << turns;
+  }
 }
 
 // Each reader that starts while versions are replaced sees one of them, never parts of two.
