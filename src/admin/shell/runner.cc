@@ -44,13 +44,14 @@ std::string join(std::string_view parent, std::string_view name) {
 
 // The path and everything below it, parents before children, names in order. A node that vanishes meanwhile is left
 // out.
-std::expected<std::vector<std::string>, ErrorCode> tree_below(Access& access, const std::string& root) {
+std::expected<std::vector<std::string>, ErrorCode> tree_below(Access& access, const std::string& root,
+                                                              bool watches = false) {
   std::vector<std::string> out;
   std::vector<std::string> open = {root};
   while (!open.empty()) {
     std::string path = std::move(open.back());
     open.pop_back();
-    auto children = access.children(path, false);
+    auto children = access.children(path, watches);
     if (!children) {
       if (children.error() == ErrorCode::no_node && path != root) continue;
       return std::unexpected(children.error());
@@ -65,10 +66,10 @@ std::expected<std::vector<std::string>, ErrorCode> tree_below(Access& access, co
 CommandResult run_ls(const Command& command, Access& access) {
   const std::string& path = command.arguments[0];
   if (command.has('R')) {
-    const auto paths = tree_below(access, path);
+    const auto paths = tree_below(access, path, command.has('w'));
     if (!paths) return failed(paths.error(), path);
-    if (command.json) return printed(about_json(path, "\"paths\":" + json_strings(*paths)));
-    return printed(lines_text(*paths));
+    return {.output = command.json ? about_json(path, "\"paths\":" + json_strings(*paths)) : lines_text(*paths),
+            .watching = command.has('w')};
   }
   auto children = access.children(path, command.has('w'));
   if (!children) return failed(children.error(), path);
@@ -165,6 +166,7 @@ CommandResult run_stat(const Command& command, Access& access) {
     return {.output = command.json ? changed(command, path, *stat) : stat_text(*stat), .watching = command.has('w')};
   }
   if (stat.error() == ErrorCode::no_node && command.has('w')) {
+    if (command.json) return {.output = about_json(path, "\"stat\":null"), .watching = true};
     return {.output = error_text(stat.error(), path) + "\n", .watching = true};
   }
   return failed(stat.error(), path);

@@ -187,7 +187,10 @@ TEST_F(ShellRunner, Watches) {
   EXPECT_TRUE(run("ls -w /").watching);
   EXPECT_TRUE(run("get -w /").watching);
   EXPECT_FALSE(run("get /").watching);
+  EXPECT_TRUE(run("ls -R -w /").watching);
+  EXPECT_FALSE(run("ls -R /").watching);
   EXPECT_TRUE(run("stat -w /none").watching);
+  EXPECT_EQ(output("stat --json -w /none"), "{\"path\":\"/none\",\"stat\":null}\n");
   EXPECT_EQ(run("stat /none").error, "/none: there is no such node");
   EXPECT_TRUE(run("watch -r /a").watching);
   EXPECT_EQ(access.watched, "/a/**");
