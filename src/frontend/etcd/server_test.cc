@@ -59,6 +59,20 @@ TEST_F(EtcdServerTest, WritesThatPileUpAreRefusedAndThoseWithoutAnOutcomeTimeOut
   EXPECT_EQ(world.server->figures().under_way, 0U);
 }
 
+TEST_F(EtcdServerTest, AuditedSubtreesSelectOverlappingRangesAndEverythingThatIsNotAKey) {
+  world.audit_log.filter = audit::Filter({}, {"/app"});
+  const Bytes no_end(1, '\0');
+  const std::vector<keys::DeleteRequest> deletions = {{"/", "0"},        {"/a", no_end}, {"/app-", "/app/b"},
+                                                      {"/app/x", ""},    {"/a", "/app"}, {"/app-", "/app/"},
+                                                      {"/app0", no_end}, {"/", ""}};
+  for (const keys::DeleteRequest& deletion : deletions) client.call(Method::delete_range, deletion);
+  client.call(Method::lease_revoke, api::LeaseId{7});
+  client.call(Method::snapshot, api::Empty{});
+  EXPECT_THAT(world.audit_log.take(),
+              ElementsAre("deleteKeys /", "deleteKeys /a", "deleteKeys /app-", "deleteKeys /app/x",
+                          testing::StartsWith("revokeLease 7"), testing::StartsWith("backup")));
+}
+
 TEST(EtcdSearches, WaitForEachOtherAndAreNotSentOnceTheyHaveTimedOut) {
   World world;
   Client client(world);

@@ -27,4 +27,11 @@ bool Filter::wants(Operation operation, std::string_view node) const {
   });
 }
 
+bool Filter::wants_range(Operation operation, std::string_view first, std::string_view end) const {
+  if (!operations_.test(static_cast<size_t>(operation))) return false;
+  const auto contains = [&](std::string_view key) { return first <= key && (end.empty() || key < end); };
+  return wants(operation, first) ||
+         std::ranges::any_of(subtrees_, [&](const std::string& top) { return contains(top) || contains(top + '/'); });
+}
+
 }  // namespace conclave::audit

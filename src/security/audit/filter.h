@@ -17,6 +17,8 @@ class Filter {
   Filter(const std::vector<Operation>& operations, std::vector<std::string> subtrees);
 
   bool wants(Operation operation, std::string_view node) const;
+  // A range is wanted if it overlaps a subtree. An empty `end` means that it has no upper bound.
+  bool wants_range(Operation operation, std::string_view first, std::string_view end) const;
 
  private:
   std::bitset<kOperations> operations_;

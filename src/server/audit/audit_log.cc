@@ -169,6 +169,10 @@ bool AuditLog::wants(audit::Operation operation, std::string_view node) const {
   return shared_->options.filter.wants(operation, node);
 }
 
+bool AuditLog::wants_range(audit::Operation operation, std::string_view first, std::string_view end) const {
+  return shared_->options.filter.wants_range(operation, first, end);
+}
+
 void AuditLog::add(audit::Record record) {
   const size_t bytes = bytes_of(record);
   bool first = false;

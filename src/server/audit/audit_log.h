@@ -41,6 +41,7 @@ class AuditLog final : public audit::Log {
 
   // audit::Log
   bool wants(audit::Operation operation, std::string_view node) const override;
+  bool wants_range(audit::Operation operation, std::string_view first, std::string_view end) const override;
   void add(audit::Record record) override;
 
   // What the server itself does.

@@ -75,7 +75,7 @@ std::vector<settings::Setting> etcd_section(EtcdSettings& s, replica::Options& r
       {"etcd.connections_max", "", &limits.connections_max, "connections", "Maximum number of client connections.", 1,
        kMany},
       {"etcd.watches_max", "", &limits.watches_max, "watches",
-       "Maximum number of watches. Memory for watches is also limited to 1/16 of `memory.bytes`, and to 256 MiB.", 1,
+       "Maximum number of watches. Memory for watches is also limited to 1/16 of `memory.bytes`, and to 512 MiB.", 1,
        kMany},
       {"etcd.answer_bytes_max", "", &limits.answer_bytes_max, "bytes",
        "Maximum size of a response to `conclave etcd grpc` 0.1.0, which cannot stream responses. The default is capped "

@@ -250,9 +250,13 @@ void KvCalls::stream_range(const CallPtr& call, keys::Response&& response, keys:
 void KvCalls::record(const Call& call, const keys::TxnRequest& txn, const Cell::Answer& answer) const {
   const api::Status status = status_of(answer);
   const Overloaded record_request{
-      [&](const keys::PutRequest& put) { cell_.record(call, Operation::put_key, put.key, status); },
-      [&](const keys::DeleteRequest& deletion) { cell_.record(call, Operation::delete_keys, deletion.key, status); },
-      [&](const keys::RangeRequest& range) { cell_.record(call, Operation::get_keys, range.key, status); },
+      [&](const keys::PutRequest& put) { cell_.record_keys(call, Operation::put_key, {put.key, {}}, status); },
+      [&](const keys::DeleteRequest& deletion) {
+        cell_.record_keys(call, Operation::delete_keys, {deletion.key, deletion.range_end}, status);
+      },
+      [&](const keys::RangeRequest& range) {
+        cell_.record_keys(call, Operation::get_keys, {range.key, range.range_end}, status);
+      },
       [](const auto&) {}};
   const auto record_operation = [&](const keys::Operation& operation) {
     std::visit(record_request, operation.request);

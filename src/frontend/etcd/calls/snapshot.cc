@@ -218,8 +218,8 @@ void SnapshotFile::end_file() {
 
 void send_snapshot(Cell& cell, LongAnswers& long_answers, const CallPtr& call) {
   const bool is_admitted = cell.admits(*call, /*as_root=*/true);
-  cell.record(*call, audit::Operation::get_keys, {},
-              api::status_of(is_admitted ? keys::Code::ok : keys::Code::permission_denied));
+  for (const auto operation : {audit::Operation::backup, audit::Operation::get_keys})
+    cell.record(*call, operation, {}, api::status_of(is_admitted ? keys::Code::ok : keys::Code::permission_denied));
   if (!is_admitted) return;
   const auto file = std::make_shared<SnapshotFile>(cell.keyspace(), cell.context().replica.status().applied.value);
   long_answers.send(call, {.name = "etcd snapshot",

@@ -199,10 +199,18 @@ bool Cell::admits(Call& call, bool as_root) const {
   return code == keys::Code::ok;
 }
 
+void Cell::record_keys(const Call& call, audit::Operation operation, keys::Span span, const api::Status& status) const {
+  const audit::Log* const log = context_.audit_log;
+  if (log == nullptr) return;
+  const bool is_wanted = span.is_one_key() ? log->wants(operation, span.key)
+                                           : log->wants_range(operation, span.key, span.is_open() ? "" : span.end);
+  if (is_wanted) record(call, operation, span.key, status);
+}
+
 void Cell::record(const Call& call, audit::Operation operation, std::string_view about,
                   const api::Status& status) const {
   audit::Log* const log = context_.audit_log;
-  if (log == nullptr || !log->wants(operation, about)) return;
+  if (log == nullptr || !log->wants(operation, "")) return;
   state::Identities who{{.scheme = "ip", .id = call.start().address}};
   if (call.caller().mark != 0) who.push_back({.scheme = "etcd", .id = call.caller().user});
   const bool in_doubt = status == status_of(api::Trouble::timed_out);

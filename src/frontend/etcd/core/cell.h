@@ -73,8 +73,10 @@ class Cell {
   // Ends the call unless the local users admit its caller; `as_root`: with that role.
   bool admits(Call& call, bool as_root = false) const;
 
-  // To the audit log, if that wants it. `status`: with which it has ended.
+  // To the audit log, if that wants it. `status`: with which it has ended. `about` is a user, a lease or the like.
   void record(const Call& call, audit::Operation operation, std::string_view about, const api::Status& status) const;
+  // The same, if the keys overlap an audited subtree.
+  void record_keys(const Call& call, audit::Operation operation, keys::Span span, const api::Status& status) const;
   bool records() const { return context_.audit_log != nullptr; }
 
   // The pin holds back more memory than writes have left.

@@ -119,8 +119,9 @@ void Watches::create(Stream& stream, api::WatchCreate request) {
   if (request.key.empty()) request.key = keys::Span::kToTheEnd;  // the lowest key
   api::WatchResponse response{.header = cell_.header(), .created = true, .cancel_reason = why_refused(stream, request)};
   response.canceled = !response.cancel_reason.empty();
-  cell_.record(*stream.call, audit::Operation::watch_keys, request.key,
-               {response.canceled ? api::StatusCode::invalid_argument : api::StatusCode::ok, response.cancel_reason});
+  cell_.record_keys(
+      *stream.call, audit::Operation::watch_keys, {request.key, request.range_end},
+      {response.canceled ? api::StatusCode::invalid_argument : api::StatusCode::ok, response.cancel_reason});
   if (response.canceled) {
     response.watch_id = api::WatchResponse::kNoWatch;
     return stream.call->send(response);

@@ -13,6 +13,9 @@ namespace conclave::audit {
 class KeptLog final : public Log {
  public:
   bool wants(Operation operation, std::string_view node) const override { return filter.wants(operation, node); }
+  bool wants_range(Operation operation, std::string_view first, std::string_view end) const override {
+    return filter.wants_range(operation, first, end);
+  }
   void add(Record record) override { records.push_back(std::move(record)); }
 
   // "create /a", "delete /b: no node", "setData /c?" if that is not known; what came since the last call.
