@@ -162,6 +162,23 @@ def jeopardy(c):
         expect(paused.code() == 0, paused.error_text)
 
 
+def long_outage(c):
+    """Standbys outlast two grace periods of 45 s: that of their session, and that of the attempt to open another."""
+    with contextlib.ExitStack() as stack:
+        stack.enter_context(start(c, "lock", "-p", "/outage/a", *SHORT, "--", "sh", "-c", "echo in; cat")).until("in")
+        standbys = [stack.enter_context(start(c, "lock", *flags, "/outage/a", *SHORT, "--", "echo", "in"))
+                    for flags in ([], ["-p"])]
+        wait_for_waiters(c, "/outage/a", 2)
+        c.cell.kill()
+        try:
+            wait_for(lambda: all(any("a new session" in line for line in one.errors) for one in standbys),
+                     120 + DEADLINE_S, lambda: str([one.errors for one in standbys]), 1)
+        finally:
+            c.cell.begin()
+        for standby in standbys:
+            standby.until("in")
+
+
 def dead_waiters(c):
     """Neither a dead waiter nor a dead observer delays a handover, and a waiter under nohup survives SIGHUP."""
     def candidate(name):
@@ -308,7 +325,7 @@ def terminal_without_shell(c):
 
 CASES = {case.__name__: case for case in (
     killed, terminated, kill_after, daemon, suspended, forking, self_stopping_parent, nested, jeopardy, dead_waiters,
-    follow, fencing, evict, once_per, refused_address, terminal, terminal_without_shell)}
+    follow, fencing, evict, once_per, refused_address, terminal, terminal_without_shell, long_outage)}
 
 
 def main():

@@ -59,6 +59,7 @@ void Acquisition::make_next_parents(size_t next) {
   if (!options_.parents || next == locks_.size()) return open_next();
   make_parents(run_.service(), locks_[next].name, [this, next](const std::expected<void, NameError>& made) {
     if (made) return make_next_parents(next + 1);
+    if (made.error().error.code == CallCode::session_expired) return failed(made.error().name, made.error().error);
     run_.complain(Run::text_of(made.error().name, made.error().error));
     holder_.stop(kLockFailed);
   });
@@ -190,6 +191,9 @@ void Acquisition::failed(const std::string& name, const chubby::CallError& error
     return start_again(name, "the session expired while this command was waiting", Duration::millis(100));
   }
   run_.complain(Run::text_of(name, error, /*making=*/true));
+  if (error.code == CallCode::session_expired && !options_.attempt && round_ > 0) {
+    return start_again(name, "a new session could not be opened", Duration::seconds(1));
+  }
   const bool held = error.code == CallCode::lock_held || error.code == CallCode::lock_delayed;
   holder_.stop(held ? kLockNotGot : kLockFailed);
 }
