@@ -148,6 +148,11 @@ TEST_F(EventsTest, CH_40_BeyondABoundEventsAreDroppedAndARescanIsTold) {
   replica.apply(state::SetDataRequest{.path = "/d/f", .data = "x"}, {}, {{"super", ""}});
   executor.run();
   EXPECT_THAT(again.told(), ElementsAre("1 content")) << "and then it goes on";
+
+  for (int i = 0; i < 10; ++i) replica.apply(state::SetDataRequest{.path = "/d/f", .data = "x"}, {}, {{"super", ""}});
+  replica.apply(state::DeleteRequest{"/d/f"}, {}, {{"super", ""}});
+  again.keep_alive();
+  EXPECT_THAT(again.told(), testing::IsSupersetOf({"fail-over", "1 handle-invalid"})) << "a deletion is not dropped";
 }
 
 }  // namespace

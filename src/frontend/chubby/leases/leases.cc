@@ -244,7 +244,10 @@ void Leases::event(SessionId id, const wire::Event& event) {
   // Clients that are far behind count double, so they leave half of the room to those that keep up.
   const size_t queued = event_memory_.bytes() * (notices.size() < kFarBehind ? 1 : 2);
   const bool fits = has_room_for_event(account_, queued) || is_kept_without_room(event, notices.size());
-  if ((notices.size() >= notices_max_ || !fits) && !event.evicted()) return events_lost(id);
+  // A holder must learn that its lock file was deleted, so there is room for one such event for each handle.
+  constexpr size_t kInvalidHandlesMax = 100'000;
+  const size_t limit = notices_max_ + (event.kind() == wire::Event::HANDLE_INVALID ? kInvalidHandlesMax : 0);
+  if ((notices.size() >= limit || !fits) && !event.evicted()) return events_lost(id);
   notices.event(event);
   event_memory_.add(notices.event_bytes() - before);
   notify(id, lease->second);
