@@ -70,7 +70,7 @@ TEST_F(EtcdServerTest, AuditedSubtreesSelectOverlappingRangesAndEverythingThatIs
   client.call(Method::snapshot, api::Empty{});
   EXPECT_THAT(world.audit_log.take(),
               ElementsAre("deleteKeys /", "deleteKeys /a", "deleteKeys /app-", "deleteKeys /app/x",
-                          testing::StartsWith("revokeLease 7"), testing::StartsWith("backup")));
+                          ::testing::StartsWith("revokeLease 7"), ::testing::StartsWith("backup")));
 }
 
 TEST(EtcdSearches, WaitForEachOtherAndAreNotSentOnceTheyHaveTimedOut) {
