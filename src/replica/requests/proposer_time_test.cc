@@ -143,10 +143,12 @@ TEST_F(ProposerInSlices, NoSessionExpiresWhileANewMasterReadsPreparedTransaction
     now = now + Duration::millis(100);
     proposer.on_tick();
   }
-  left = 10'000'000;
-  proposer.drain_backlog();
-  run_until([this] { return !service.session(SessionId(7)); });
-  EXPECT_TRUE(service.session(SessionId(8)));
+  run_until([this] { return proposer.figures().backlog == 0; });
+  EXPECT_EQ(service.session_count(), 2U);
+  run_until([this] {
+    now = now + Duration::millis(100);
+    return service.session_count() == 0;
+  });
 }
 
 TEST_F(ProposerTest, OnlyItsOwnerKeepsASessionAlive) {
