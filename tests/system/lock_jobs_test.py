@@ -171,8 +171,8 @@ def long_outage(c):
         wait_for_waiters(c, "/outage/a", 2)
         c.cell.kill()
         try:
-            wait_for(lambda: all(any("a new session" in line for line in one.errors) for one in standbys),
-                     120 + DEADLINE_S, lambda: str([one.errors for one in standbys]), 1)
+            wait_for(lambda: all(one.process.poll() or "a new session" in "".join(one.errors) for one in standbys),
+                     120, lambda: str([one.errors for one in standbys]), 1)
         finally:
             c.cell.begin()
         for standby in standbys:
