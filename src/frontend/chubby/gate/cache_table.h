@@ -83,7 +83,7 @@ class CacheTable {
   }
 
  private:
-  // Recording more names of one change would take too long. Instead, no name can be cached while it is under way.
+  // Recording more names of one change would take too long. Instead, no name can be cached until it is applied.
   static constexpr size_t kRecordedNamesMax = 1000;
 
   using Sessions = absl::btree_set<SessionId>;
