@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(conclave VERSION 0.2.0 LANGUAGES CXX)
+project(conclave VERSION 0.3.0 LANGUAGES CXX)
 
 if(NOT PROJECT_IS_TOP_LEVEL)
   include(cmake/client.cmake)
