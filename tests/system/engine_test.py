@@ -52,6 +52,11 @@ def refuses_its_journal(cell, number, own, other):
     before = content(replica.data_dir)
     log_bytes = replica.log.stat().st_size
     set_engine(replica, own)
+    check = ("server", "--zoo-cfg", replica.config, "--check")
+    code, _, said = conclave(cell, *check)
+    expect(code == 2 and f"written by {NAMES[other]}" in said, f"--check exits with {code}: {said}")
+    code, _, said = conclave(cell, *check, "--engine", other)
+    expect(code == 0, f"--check with the journal's engine exits with {code}: {said}")
     cell.start(number)
     code = replica.process.wait(DEADLINE_S)
     said = replica.log.read_text()[log_bytes:]
@@ -83,6 +88,8 @@ def shown(cell, engine, _other):
 def flag(cell, engine, other):
     """--engine goes before the file; a name that is no engine is refused with what there is."""
     config = cell.replicas[1].config
+    cell.stop(1)
+    shutil.rmtree(cell.replicas[1].data_dir / "journal")  # Any engine is valid without a journal.
     for arguments, shown_engine in [((), engine), (("--engine", other), other)]:
         code, text, _ = conclave(cell, "server", "--zoo-cfg", config, "--check", *arguments)
         expect(code == 0 and text.endswith(f"engine {shown_engine}\n"), f"--check {arguments}: {code} {text}")

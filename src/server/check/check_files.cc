@@ -14,6 +14,7 @@ void check_files(const Configuration& c, const std::string& file, int64_t now_s,
   check_files(c.tls, c.self(), where, now_s, problems);
   check_files(c.peer_tls, c.tls, peer_hosts(c.cell.members, c.replica.id), where, now_s, problems);
   if (const std::string cause = cause_of_foreign_data(c.cell, c.replica); !cause.empty()) problems->error(where, cause);
+  if (const std::string cause = cause_of_wrong_engine(c.replica); !cause.empty()) problems->error(where, cause);
   if (const std::string cause = cause_of_outdated_data(c.replica); !cause.empty()) problems->error(where, cause);
   if (const std::string lone = warning_of_lone_cell(c.cell, c.replica); !lone.empty()) problems->warn(where, lone);
   if (lacks_restored_data(c.cell, c.replica)) {

@@ -2,13 +2,17 @@
 
 #include <filesystem>
 #include <fmt/format.h>
+#include <fstream>
+#include <optional>
 #include <system_error>
 
 #include "base/server_number.h"
+#include "consensus/factory/factory.h"
 #include "os/read_file.h"
 #include "settings/load.h"
 #include "storage/identity.h"
 #include "storage/peer_progress.h"
+#include "storage/segments/journal_format.h"
 
 namespace conclave::server {
 namespace {
@@ -18,7 +22,30 @@ Result<storage::Identity> identity_on_disk(const ReplicaSettings& replica) {
   return bytes ? storage::decode_identity(*bytes) : std::unexpected(bytes.error());
 }
 
+// All segments have the same engine, so any readable header will do, also while the server runs.
+std::optional<EngineNumber> engine_on_disk(const ReplicaSettings& replica) {
+  std::error_code error;
+  std::filesystem::directory_iterator file(fmt::format("{}/{}", replica.journal(), storage::kJournalDirectory), error);
+  for (; !error && file != end(file); file.increment(error)) {
+    if (!storage::parse_segment_name(file->path().filename().string())) continue;
+    Bytes start(storage::kSegmentHeaderSize, '\0');
+    std::ifstream(file->path(), std::ios::binary).read(start.data(), std::ssize(start));
+    if (const auto header = storage::decode_segment_header(start).value_or(std::nullopt)) return header->engine;
+  }
+  return std::nullopt;
+}
+
 }  // namespace
+
+std::string cause_of_wrong_engine(const ReplicaSettings& replica) {
+  const EngineNumber configured = consensus::number_of(replica.options.engine);
+  const EngineNumber found = engine_on_disk(replica).value_or(configured);
+  if (found == configured) return {};
+  return fmt::format(
+      "consensus.engine: the journal in {} was written by {}, but this replica is configured for {}. A cell "
+      "cannot change its engine",
+      replica.journal(), consensus::title_of(found), consensus::title_of(configured));
+}
 
 std::string cause_of_outdated_data(const ReplicaSettings& replica) {
   const auto found = identity_on_disk(replica);

@@ -11,6 +11,9 @@ namespace conclave::server {
 // than the configuration says. Empty: it does not, or there is no data.
 std::string cause_of_foreign_data(const CellSettings& cell, const ReplicaSettings& replica);
 
+// Returns what to correct if another engine than consensus.engine wrote the journal, or an empty string.
+std::string cause_of_wrong_engine(const ReplicaSettings& replica);
+
 // Returns what to do if a peer has found the disk to be an older copy of itself, or an empty string.
 std::string cause_of_outdated_data(const ReplicaSettings& replica);
 
