@@ -28,7 +28,8 @@ HttpAnswer refusal(client::ErrorCode error, std::string_view path) {
     case no_children_for_ephemerals:
       return about(409, "the parent is an ephemeral node or a file of the lock service, and cannot have children");
     case quota_exceeded:
-      return about(409, "the write would exceed a quota, a tenant's limit or the tree's memory limit");
+      return about(409,
+                   "the write would exceed a quota, a tenant's limit, or the cell's limit on memory or disk space");
     case bad_arguments:
       return about(400, "invalid path: it must start with / and have no empty components");
     case connection_loss:

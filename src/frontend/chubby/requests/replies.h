@@ -24,7 +24,7 @@ namespace conclave::frontend::chubby {
 
 // The message for state::Code::quota_exceeded.
 inline constexpr std::string_view kNoRoom =
-    "no room for the write: a quota, a tenant's limit or the memory limit of the data tree has been reached";
+    "no room for the write: a quota, a tenant's limit, or the cell's limit on memory or disk space has been reached";
 
 // Returns a table for wire::Call::BodyCase and wire::Code.
 metrics::CallTable new_call_table();
