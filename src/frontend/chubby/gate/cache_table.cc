@@ -17,13 +17,13 @@ size_t CacheTable::cached_by(SessionId session) const {
   return known == cached_by_.end() ? 0 : known->second.size();
 }
 
-bool CacheTable::may_be_cached(std::string_view path) const {
+bool CacheTable::has_copies(std::string_view path) const {
   const auto round = rounds_.find(path);
   return cachers_.contains(path) || (round != rounds_.end() && !round->second.waiting.empty());
 }
 
 bool CacheTable::admit(const std::vector<std::string_view>& paths, Zxid zxid) {
-  if (std::ranges::any_of(paths, [this](std::string_view path) { return may_be_cached(path); })) return false;
+  if (std::ranges::any_of(paths, [this](std::string_view path) { return has_copies(path); })) return false;
   if (paths.size() > kRecordedNamesMax) return passed(zxid), true;
   for (const std::string_view path : paths) {
     changing_[path] = zxid;
@@ -48,7 +48,7 @@ void CacheTable::hold(const std::vector<std::string_view>& paths, Ticket ticket)
   const bool is_large = paths.size() > kRecordedNamesMax;
   if (is_large) large_changes_.insert(ticket);
   for (const std::string_view path : paths) {  // first: they may be views of our own, which move below
-    if (!is_large || may_be_cached(path)) held.paths.emplace_back(path);
+    if (!is_large || has_copies(path)) held.paths.emplace_back(path);
   }
   std::ranges::sort(held.paths);
   held.paths.erase(std::ranges::unique(held.paths).begin(), held.paths.end());

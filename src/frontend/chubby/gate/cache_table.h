@@ -102,7 +102,7 @@ class CacheTable {
 
   // For one session that caches the name.
   static size_t bytes_of(std::string_view path) { return 200 + 2 * path.size(); }
-  bool may_be_cached(std::string_view path) const;
+  bool has_copies(std::string_view path) const;
   Round& begin_round(std::string_view path);
   void one_less(Ticket ticket);
 
