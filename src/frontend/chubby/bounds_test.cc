@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <numeric>
 
+#include "base/log.h"
 #include "frontend/chubby/testing/world.h"
 
 namespace conclave::frontend::chubby {
@@ -282,6 +283,32 @@ TEST_F(BoundsTest, TooManyConnectionsAreTurnedAway) {
   hang_up(one);
   TestClient fourth = connect();
   EXPECT_FALSE(fourth.closed());
+}
+
+TEST_F(BoundsTest, ClientsCannotFloodTheLog) {
+  Settings settings;
+  settings.limits.connections_max = 2;
+  lead(2, settings);
+  std::map<std::string, std::vector<std::string>> left_out;  // by message
+  log::set_sink([&](log::Level, std::string_view, std::string_view message, log::Fields fields) {
+    const auto* const field = std::ranges::find(fields, "left_out", &log::Field::key);
+    left_out[std::string(message)].push_back(field == fields.end() ? "" : field->value);
+  });
+  for (int second = 0; second < 2; ++second) {
+    for (int i = 0; i < 5; ++i) {
+      TestClient garbled = connect(), refused = connect();
+      EXPECT_TRUE(connect().closed());
+      garbled.send_raw(Bytes(8, '\xFF'));
+      wire::Hello hello;
+      hello.set_cell("another");
+      refused.hello(std::move(hello));
+      hang_up(refused);
+    }
+    executor.advance(Duration::seconds(1));
+  }
+  log::set_sink({});
+  EXPECT_EQ(left_out.size(), 3u);
+  for (const auto& [message, counts] : left_out) EXPECT_THAT(counts, testing::ElementsAre("0", "4")) << message;
 }
 
 TEST_F(BoundsTest, ADestroyedServerLeavesNobodyBehind) {

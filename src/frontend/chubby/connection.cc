@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "base/log.h"
 #include "wire/chubby/relay.h"
 
 namespace conclave::frontend::chubby {
@@ -68,8 +67,7 @@ void Connection::finish() {
 
 void Connection::fail(std::string_view reason) {
   if (closed_) return;
-  log::warning("chubby", "closed a connection",
-               {{"client", peer()}, {"session", to_string(session_)}, {"reason", reason}});
+  host_->log_failure(*this, reason);
   close(reason);
 }
 

@@ -21,6 +21,7 @@ class ConnectionHost {
   virtual void on_hello(Connection* connection, const wire::Hello& hello) = 0;
   // A message on an established connection.
   virtual void on_message(Connection* connection, wire::ClientMessage message) = 0;
+  virtual void log_failure(const Connection& connection, std::string_view reason) = 0;
   // Called once: forget it, and destroy it later than now.
   virtual void gone(Connection* connection) = 0;
 };

@@ -101,16 +101,28 @@ void Server::accept(std::unique_ptr<env::Stream> stream, Route route) {
 // the next tick is dropped.
 void Server::turn_away(std::unique_ptr<env::Stream> stream) {
   const size_t max = connections_.size();
-  log::warning("chubby",
-               max < settings_.limits.connections_max ? "too many connections: the memory limit is reached"
-                                                      : "too many connections: chubby.connections_max is reached",
-               {{"client", env::to_string(stream->peer())}, {"max", max}});
+  if (const auto left_out = too_many_lines_.admit(clock_.now())) {
+    log::warning("chubby",
+                 max < settings_.limits.connections_max ? "too many connections: the memory limit is reached"
+                                                        : "too many connections: chubby.connections_max is reached",
+                 {{"client", env::to_string(stream->peer())}, {"max", max}, {"left_out", *left_out}});
+  }
   if (turned_away_.size() >= kTurnedAwayMax) return;
   wire::ServerMessage message;
   message.mutable_elsewhere()->set_reason(fmt::format("the server has reached its limit of {} connections", max));
   stream->write(wire::frame_of(message));
   stream->close_after_writes();
   turned_away_.push_back(std::move(stream));
+}
+
+void Server::log_failure(const Connection& connection, std::string_view reason) {
+  if (const auto left_out = failure_lines_.admit(clock_.now())) {
+    log::warning("chubby", "closed a connection",
+                 {{"client", connection.peer()},
+                  {"session", to_string(connection.session())},
+                  {"reason", reason},
+                  {"left_out", *left_out}});
+  }
 }
 
 void Server::gone(Connection* connection) {

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "base/alive.h"
+#include "base/work/log_limit.h"
 #include "env/entropy.h"
 #include "env/network.h"
 #include "frontend/chubby/connection.h"
@@ -63,6 +64,7 @@ class Server final : public replica::ReplicaObserver, public replica::ChangeGate
   // ConnectionHost
   void on_hello(Connection* connection, const wire::Hello& hello) override;
   void on_message(Connection* connection, wire::ClientMessage message) override;
+  void log_failure(const Connection& connection, std::string_view reason) override;
   void gone(Connection* connection) override;
 
   Result<> listen_at(env::Network& network, const env::Address& address);
@@ -117,6 +119,7 @@ class Server final : public replica::ReplicaObserver, public replica::ChangeGate
   uint64_t term_ = 0;                       // counts the changes of mastership
   std::optional<uint64_t> next_dismissed_;  // connections from this number on may be those of a former master
   size_t plain_connections_ = 0;
+  log::Limit refusal_lines_, too_many_lines_, failure_lines_;
   MemberList members_{clock_, replica_};
   login::PasswordChecks passwords_;
   Unsettled unsettled_;

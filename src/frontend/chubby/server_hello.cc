@@ -244,7 +244,10 @@ void Server::refuse_login(Connection* connection, std::string reason) {
 }
 
 void Server::refuse(Connection* connection, std::string reason) {
-  log::info("chubby", "refused a client", {{"client", connection->peer()}, {"reason", reason}});
+  if (const auto left_out = refusal_lines_.admit(clock_.now())) {
+    log::info("chubby", "refused a client",
+              {{"client", connection->peer()}, {"reason", reason}, {"left_out", *left_out}});
+  }
   wire::ServerMessage message;
   message.mutable_session_over()->set_reason(std::move(reason));
   message.mutable_session_over()->set_cell_uid(members_.cell_uid().value);

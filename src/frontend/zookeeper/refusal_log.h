@@ -8,7 +8,7 @@
 #include <cstdint>
 #include <optional>
 
-#include "base/time.h"
+#include "base/work/log_limit.h"
 
 namespace conclave::frontend::zookeeper {
 
@@ -27,26 +27,10 @@ enum class Refusal : uint8_t {
 
 class RefusalLog {
  public:
-  static constexpr Duration kInterval{1'000'000};
-
-  // The number of lines of this kind left out since the last one; nullopt: leave this one out too.
-  std::optional<uint64_t> admit(Refusal kind, Instant now) {
-    Kind& state = kinds_[static_cast<size_t>(kind)];
-    if (state.last && now - *state.last < kInterval) {
-      ++state.left_out;
-      return std::nullopt;
-    }
-    const uint64_t left_out = state.left_out;
-    state = {.last = now, .left_out = 0};
-    return left_out;
-  }
+  std::optional<uint64_t> admit(Refusal kind, Instant now) { return kinds_[static_cast<size_t>(kind)].admit(now); }
 
  private:
-  struct Kind {
-    std::optional<Instant> last;
-    uint64_t left_out = 0;
-  };
-  std::array<Kind, static_cast<size_t>(Refusal::kinds)> kinds_{};
+  std::array<log::Limit, static_cast<size_t>(Refusal::kinds)> kinds_{};
 };
 
 }  // namespace conclave::frontend::zookeeper

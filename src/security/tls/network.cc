@@ -1,15 +1,12 @@
 #include "security/tls/network.h"
 
-#include <optional>
-
 #include "base/log.h"
+#include "base/work/log_limit.h"
 #include "env/offloaded_stream.h"
 #include "security/tls/stream.h"
 
 namespace conclave::tls {
 namespace {
-
-constexpr Duration kLogInterval = Duration::seconds(1);  // others can cause these lines at will
 
 // The same terms on a network thread. Refusals are still reported on `loop`.
 env::OffloadedStream::Layer accepting_layer(const env::Clock& clock, env::Executor& loop, Terms terms) {
@@ -34,19 +31,13 @@ struct Network::Shared {
   std::shared_ptr<const Context> context;
   NetworkSettings settings;
   std::shared_ptr<Turnstile> turnstile = std::make_shared<Turnstile>(clock, executor);
-  std::optional<Instant> logged = std::nullopt;
-  uint64_t left_out = 0;
+  log::Limit refusal_lines{};
 
   void log_refusal(const env::Address& peer, const Error& reason) {
-    const Instant now = clock.now();
-    if (logged && now - *logged < kLogInterval) {
-      ++left_out;
-      return;
+    if (const auto left_out = refusal_lines.admit(clock.now())) {
+      log::warning("tls", "refused a connection",
+                   {{"client", to_string(peer)}, {"reason", reason.message}, {"left_out", *left_out}});
     }
-    log::warning("tls", "refused a connection",
-                 {{"client", to_string(peer)}, {"reason", reason.message}, {"left_out", left_out}});
-    logged = now;
-    left_out = 0;
   }
 };
 

@@ -254,8 +254,10 @@ void Proxy::send_elsewhere(Client& client, std::string reason) {
 }
 
 void Proxy::expel(Client& client, const std::string& reason) {
-  log::warning("proxy", "closed a connection",
-               {{"client", env::to_string(client.stream().peer())}, {"reason", reason}});
+  if (const auto left_out = expulsion_lines_.admit(clock_.now())) {
+    log::warning("proxy", "closed a connection",
+                 {{"client", env::to_string(client.stream().peer())}, {"reason", reason}, {"left_out", *left_out}});
+  }
   client.fail(reason);
 }
 

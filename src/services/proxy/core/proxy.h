@@ -17,6 +17,7 @@
 
 #include "absl/container/btree_map.h"
 #include "base/alive.h"
+#include "base/work/log_limit.h"
 #include "client/chubby/session/timer.h"
 #include "env/clients/client_buffers.h"
 #include "env/clock.h"
@@ -103,6 +104,7 @@ class Proxy final : Ports, UplinkUser {
   uint64_t last_number_ = 0;
   std::unique_ptr<Relaying> relaying_;  // null: there is no link
   Instant unlinked_since_;
+  log::Limit expulsion_lines_;
   chubby::Timer timer_;
   env::Job job_;
   Alive alive_;

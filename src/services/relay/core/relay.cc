@@ -10,18 +10,8 @@ namespace {
 
 constexpr Duration kTick = Duration::millis(250);
 constexpr Duration kConnectTimeout = Duration::seconds(2);
-constexpr Duration kLogInterval = Duration::seconds(10);
 
 }  // namespace
-
-std::optional<uint64_t> Relay::Throttle::pass(Instant now) {
-  if (last_ && now - *last_ < kLogInterval) {
-    ++left_out_;
-    return std::nullopt;
-  }
-  last_ = now;
-  return std::exchange(left_out_, 0);
-}
 
 Relay::Relay(const env::Clock& clock, env::Executor& executor, env::Network& to_server, Settings settings)
     : clock_(clock), executor_(executor), to_server_(to_server), settings_(std::move(settings)) {
@@ -76,7 +66,7 @@ void Relay::note_server_answers() {
 }
 
 void Relay::note_server_trouble(const Error& reason) {
-  const auto left_out = server_lines_.pass(clock_.now());
+  const auto left_out = server_lines_.admit(clock_.now());
   if (!left_out) return;
   told_of_server_ = true;
   log::warning("etcd", "closed a client's connection because the connection to the server failed",
@@ -84,7 +74,7 @@ void Relay::note_server_trouble(const Error& reason) {
 }
 
 void Relay::note_client_trouble(const env::Address& client, std::string_view reason) {
-  const auto left_out = client_lines_.pass(clock_.now());
+  const auto left_out = client_lines_.admit(clock_.now());
   if (!left_out) return;
   log::warning("etcd", "refused a connection",
                {{"client", to_string(client)}, {"reason", reason}, {"left_out", *left_out}});

@@ -5,9 +5,9 @@
 #include <cstdint>
 #include <map>
 #include <memory>
-#include <optional>
 #include <vector>
 
+#include "base/work/log_limit.h"
 #include "services/relay/core/connection.h"
 #include "services/relay/core/settings.h"
 
@@ -29,16 +29,7 @@ class Relay final : private Host {
   size_t connections() const { return connections_.size(); }
 
  private:
-  // Clients can cause lines of the log at will: one of a kind is written in a while.
-  class Throttle {
-   public:
-    // How many were left out since the last; nothing: this one is left out too.
-    std::optional<uint64_t> pass(Instant now);
-
-   private:
-    std::optional<Instant> last_;
-    uint64_t left_out_ = 0;
-  };
+  static constexpr Duration kLogInterval = Duration::seconds(10);
 
   void connect_to_server(env::Network::Connected done) override;
   void note_server_answers() override;
@@ -57,7 +48,7 @@ class Relay final : private Host {
   std::vector<std::unique_ptr<env::Listener>> listeners_;
   uint64_t last_connection_ = 0;
   env::TimerId timer_ = 0;
-  Throttle server_lines_, client_lines_;
+  log::Limit server_lines_{kLogInterval}, client_lines_{kLogInterval};
   bool told_of_server_ = false;
 };
 
