@@ -12,7 +12,7 @@ PROGRAMS = pathlib.Path(os.environ.get("CONCLAVE_OLD_RELEASES") or CACHE / "rele
 COMMITS = sorted(path.name for path in RELEASES.iterdir() if path.is_dir())
 # The regression tests compare this program with every release since the first one that had the etcd API.
 COMPARED = [commit for commit in COMMITS if commit not in ("c20c01e", "6440b4b7")]
-PREVIOUS = "6f3f721e"  # the newest release
+PREVIOUS = "6f3f721e"  # the release before this one
 
 
 def stored_program(release: str) -> pathlib.Path | None:
