@@ -17,7 +17,9 @@ void add_connection_options(CommandLine* command, ConnectionArguments* arguments
   add_tls_options(command, &arguments->tls);
   command
       ->add_option("--timeout", arguments->timeout,
-                   fmt::format("timeout for the whole command (default {})", timeout_text))
+                   fmt::format("how long to wait for the cell (default {}); at most 10s for connecting, and for each "
+                               "request other than a membership change",
+                               timeout_text))
       ->unit(settings::kSeconds)
       ->range(1, 86'400);
   add_json_option(command);
