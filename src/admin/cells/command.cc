@@ -97,8 +97,8 @@ void add_name_command(CommandLine* command, void (*run)(CellRun&, const std::str
 
 void declare_cells(CommandLine* cells) {
   cells->footer =
-      "See docs/operate/cells.md. Exit codes: 0 done; 1 the command failed, or a cell has no master; 2 bad arguments; "
-      "3 a cell did not answer.";
+      "See docs/operate/cells.md. Exit codes: 0 done; 1 failed, or a cell is unavailable; 2 bad arguments; "
+      "3 `spread` or `where` got no answer.";
   add_cells_status(cells);
   add_cells_backup(cells);
   add_name_command(cells->add_subcommand("spread", "create a directory whose children are sharded across the cells"),

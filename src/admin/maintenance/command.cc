@@ -65,7 +65,8 @@ void add_mark(CommandLine* repair) {
   const auto [command, arguments] = add_part(repair, "mark", "mark an observer as a spare or as a learner");
   command->add_option("id", arguments->id, "ID of the observer")->required()->value_name("ID");
   command
-      ->add_option("mark", arguments->mark, "a spare replaces a lost voter, and a learner votes once it has caught up")
+      ->add_option("mark", arguments->mark,
+                   "automatic repair replaces lost voters with spares and promotes healthy learners")
       ->required()
       ->choices({"spare", "learner", "none"});
   command->example = fmt::format("4 spare {}", kAuthExample);

@@ -208,7 +208,7 @@ void declare_member(CommandLine* command) {
   const auto [transfer, transfer_arguments] =
       add_part(command, "transfer", "transfer the mastership to another voting member");
   transfer->add_option("id", transfer_arguments->id, "ID of the new master")->required()->value_name("ID");
-  transfer->footer = "The command waits for 30 s at most, even with a longer --timeout.";
+  transfer->footer = "The command stops retrying after 30 s, even with a longer --timeout.";
   transfer->example = "2 --auth digest:super:PASSWORD";
   transfer->run = [arguments = transfer_arguments] { return run_transfer(*arguments); };
 
@@ -218,8 +218,7 @@ void declare_member(CommandLine* command) {
   add_connection_options(can_stop, can_stop_arguments, Duration::seconds(5), "5s");
   can_stop->add_option("id", can_stop_arguments->id, "ID of the member to stop")->required()->value_name("ID");
   can_stop->footer =
-      "The command repeats the check until it succeeds or --timeout has passed. Exit codes: 0 the member can be "
-      "stopped; "
+      "The command retries until --timeout, unless the ID is unknown. Exit codes: 0 the member can be stopped; "
       "1 it cannot, or that is unknown; 2 bad arguments.";
   can_stop->example = "2 --timeout 5m";
   can_stop->run = [=] { return run_can_stop(*can_stop_arguments); };

@@ -69,7 +69,7 @@ CellArguments* add_connection_arguments(CommandLine* command) {
   command
       ->add_option("--user", arguments->users,
                    "log in as USER (password from a prompt or CONCLAVE_PASSWORD_FILE), or use the unverified digest "
-                   "identity USER:PASSWORD; may be repeated")
+                   "identity USER:PASSWORD, which may be repeated")
       ->value_name("USER[:PASSWORD]")
       ->environment("CONCLAVE_USER");
   command
@@ -83,9 +83,9 @@ CellArguments* add_connection_arguments(CommandLine* command) {
 CellArguments* add_cell_arguments(CommandLine* command) {
   CellArguments* arguments = add_connection_arguments(command);
   command
-      ->add_option("--timeout", arguments->timeout_ms,
-                   "time limit (default: 10s for the cell to answer, then a minute for other clients to invalidate "
-                   "their caches)")
+      ->add_option(
+          "--timeout", arguments->timeout_ms,
+          "time to wait for the cell (default: up to 10s, or 75s once connected, to allow for cache invalidation)")
       ->unit(settings::kMilliseconds)
       ->range(1, 86'400'000);
   add_json_option(command, &arguments->json);

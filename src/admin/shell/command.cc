@@ -84,7 +84,7 @@ void declare_shell(CommandLine* command) {
   auto* arguments = command->make<ShellArguments>();
   add_servers_option(command, &arguments->servers, "ZooKeeper clients", kZooKeeperPort);
   add_json_option(command, &arguments->json);
-  command->add_option("--session-timeout", arguments->session_timeout_ms, "session timeout (default 10s)")
+  command->add_option("--session-timeout", arguments->session_timeout_ms, "requested session timeout (default 10s)")
       ->unit(settings::kMilliseconds)
       ->range(100, 3'600'000);
   command->add_option("--timeout", arguments->patience_ms, "connection timeout (default 10s)")
@@ -98,7 +98,7 @@ void declare_shell(CommandLine* command) {
   command->rest = &arguments->words;
   add_shell_words(command);
   command->footer =
-      "Arguments: [HOST[:PORT],...] [COMMAND...]. Without a command, the shell is interactive.\n\nCommands:\n" +
+      "Arguments: [HOST[:PORT],...] [COMMAND...]. Without a command, the shell reads standard input.\n\nCommands:\n" +
       commands_help() +
       "\nPut --json first or directly after the command name. Put other options before the server addresses. Exit "
       "codes: 0 done; 1 the command failed; 2 bad arguments; 3 no server could be reached.";

@@ -12,8 +12,8 @@ namespace conclave::cli {
 namespace {
 
 constexpr CommandSpec kCommands[] = {
-    {"ls", "[-s] [-R] [-w] path", "list a node's children; -s adds its stat, -R recurses, -w sets a watch", "sRw", "",
-     1, 1, true},
+    {"ls", "[-s] [-R] [-w] path", "list a node's children; -R recurses, otherwise -s adds its stat; -w sets a watch",
+     "sRw", "", 1, 1, true},
     {"get", "[-s] [-w] path", "print a node's data; -s adds its stat, -w sets a watch", "sw", "", 1, 1, true},
     {"set", "[-s] [-v version] path data",
      "write a node's data; -v writes only if the node has the given version, -s prints the stat", "s", "v", 2, 2, true},
@@ -22,7 +22,7 @@ constexpr CommandSpec kCommands[] = {
     {"delete", "[-v version] path", "remove a node without children", "", "v", 1, 1, true},
     {"deleteall", "path", "remove a node and all its descendants", "", "", 1, 1, true},
     {"stat", "[-w] path", "print a node's metadata; -w sets a watch, even on a missing node", "w", "", 1, 1, true},
-    {"watch", "[-r] path", "print every change to a node until unwatch; -r includes descendants", "r", "", 1, 1, true},
+    {"watch", "[-r] path", "print a node's watch events until unwatch; -r includes descendants", "r", "", 1, 1, true},
     {"unwatch", "path", "remove the watches on a node", "", "", 1, 1, true},
     {"getAcl", "[-s] path", "print a node's ACL; -s adds its stat", "s", "", 1, 1, true},
     {"setAcl", "[-s] [-R] [-v version] path acl",
@@ -39,7 +39,7 @@ constexpr CommandSpec kCommands[] = {
      "change only if the member list has the given version (hexadecimal, as config shows it)",
      "s", "", 0, 0, false, "v file members add remove"},
     {"count", "path", "count a node's descendants", "", "", 1, 1, true},
-    {"ephemerals", "[path]", "list this session's ephemeral nodes, optionally below a path", "", "", 0, 1, true},
+    {"ephemerals", "[path]", "list this session's ephemeral nodes, optionally by path prefix", "", "", 0, 1, true},
     {"whoami", "", "list the authenticated identities of this connection", "", "", 0, 0, false},
     {"session", "", "print the session's ID, timeout and server", "", "", 0, 0, false},
     {"help", "[command]", "list the commands, or describe one", "", "", 0, 1, false},

@@ -12,7 +12,7 @@ namespace {
 
 constexpr char kSubtreeFooter[] =
     "docs/reference/command-line.md describes the format of exported files. Exit codes: 0 done; 1 failed or "
-    "incomplete; 2 bad arguments or file.";
+    "incomplete; 2 bad arguments or input.";
 
 int start_export(const SubtreeArguments& arguments, ExportOptions* options) {
   auto servers = read_servers(arguments);
@@ -40,11 +40,11 @@ void declare_export(CommandLine* out) {
   auto* arguments = out->make<SubtreeArguments>();
   auto* export_options = out->make<ExportOptions>();
   out->add_option("path", export_options->path, "root of the subtree (default /)");
-  out->add_option("--output,-o", export_options->file, "file to write or replace (default: standard output)");
+  out->add_option("--output,-o", export_options->file,
+                  "file to write or replace (default, `-` or `json`: standard output)");
   out->add_flag("--without-numbers", export_options->without_numbers,
                 "do not export the counters that number sequential nodes");
-  out->add_flag("--without-spread", export_options->without_spread,
-                "omit spread directories, which are sharded across cells");
+  out->add_flag("--without-spread", export_options->without_spread, "omit spread (sharded) directories below the path");
   out->add_flag("--json", *out->make<bool>(), "has no effect, because the output is always JSON");
   add_subtree_arguments(out, arguments);
   out->footer = kSubtreeFooter;
@@ -57,7 +57,8 @@ void declare_import(CommandLine* in) {
   auto* import_options = in->make<ImportOptions>();
   in->add_option("file", import_options->file, "file to read, or - for standard input");
   in->add_option("--under", import_options->under, "path of the parent node under which to import the nodes");
-  in->add_flag("--delete", import_options->remove, "delete nodes of the subtree that are not in the file");
+  in->add_flag("--delete", import_options->remove,
+               "delete subtree nodes missing from the file, except ephemeral nodes and their ancestors");
   in->add_flag("--dry-run", import_options->dry_run, "show what the import would change, but change nothing");
   in->add_flag("--yes", import_options->yes,
                "import despite warnings about mass deletions, missing ACL groups or spread (sharded) directories");

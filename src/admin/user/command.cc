@@ -120,7 +120,7 @@ void declare_user(CommandLine* user) {
     command->run = [=] { return run(*arguments); };
     return command;
   };
-  for (CommandLine* command : {add("add", "add a user or change a password; prompts for the password", add_user),
+  for (CommandLine* command : {add("add", "add a user or change a password, read from standard input", add_user),
                                add("remove", "remove a user", remove_user)}) {
     command->add_option("name", arguments->name, "name of the user")->required()->value_name("USER");
     add_json_option(command);

@@ -22,7 +22,7 @@ Option* CommandLine::find(std::string_view long_name) {
 }
 
 void add_json_option(CommandLine* command, bool* json) {
-  Option* flag = command->add_flag("--json", *json, "print JSON; the same as --output json");
+  Option* flag = command->add_flag("--json", *json, "print JSON; the same as `--output json`");
   command->add_option("--output", *command->make<std::string>(), "text (default) or json")
       ->choices({"text", "json"})
       ->excludes(flag);

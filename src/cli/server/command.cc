@@ -128,7 +128,7 @@ void declare_server(CommandLine* command) {
   command->add_flag("--check", arguments->check, "check the configuration and the files that it names, and exit");
   command->add_flag("--settings", arguments->list_settings, "list every setting and exit");
   command->add_flag("--ignore-zookeeper-data", arguments->ignore_zookeeper_data,
-                    "start with an empty tree even if the data directory contains Apache ZooKeeper data");
+                    "ignore Apache ZooKeeper data in the data directory");
   command->add_option("--engine", arguments->engine, "consensus engine; overrides consensus.engine")
       ->choices(consensus::engine_names(), Option::Case::ignored);
   command->add_option("--log-level", arguments->log_level, "lowest level to log; overrides log.level")

@@ -196,7 +196,9 @@ void declare_pod(CommandLine* pod) {
   CommandLine* command =
       pod->add_subcommand("take-over", "replace a ZooKeeper server deployed by Bitnami's Helm chart");
   auto* a = command->make<PodArguments>();
-  command->add_option("--zookeeper-data", a->zookeeper_data, "ZooKeeper's dataDir (default /bitnami/zookeeper/data)")
+  command
+      ->add_option("--zookeeper-data", a->zookeeper_data,
+                   "dataDir, unless zoo.cfg is mounted (default /bitnami/zookeeper/data)")
       ->value_name("DIR");
   add_run_directory(command, a);
   command->footer =
