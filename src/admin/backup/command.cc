@@ -45,13 +45,15 @@ void add_save(CommandLine* backup) {
   add_servers_option(command, servers, "ZooKeeper clients", kZooKeeperPort);
   add_auth_option(command, &options->cell.auth, "credentials of the super user, in the form digest:super:PASSWORD");
   add_tls_options(command, tls);
-  Option* from = command
-                     ->add_option("--from", options->from,
-                                  "read from this data directory of a replica instead of connecting to the cell")
-                     ->excludes(command->find("--servers"))
-                     ->not_empty();
+  Option* from =
+      command
+          ->add_option("--from", options->from, "read this data directory or archive instead of connecting to the cell")
+          ->excludes(command->find("--servers"))
+          ->not_empty();
   command->add_option("--journal", options->journal, kJournalHelp)->needs(from);
-  command->add_option("--until", options->until, "save the state as of this transaction ID (0x...) or UTC time")
+  command
+      ->add_option("--until", options->until,
+                   "with --from, save the state as of this transaction ID (0x...) or UTC time")
       ->needs(from)
       ->not_empty();
   command->add_flag("--force", options->force, "save the backup even if the data directory is out of date")
@@ -155,7 +157,8 @@ void declare_backup(CommandLine* command) {
 
   CommandLine* verify = command->add_subcommand("verify", "check a backup or archive, and show what it can restore");
   auto* file = verify->make<std::string>();
-  verify->add_option("file", *file, "backup file, archive, or directory of scheduled backups")->required();
+  verify->add_option("file", *file, "backup file, archive, or directory of scheduled backups (newest state only)")
+      ->required();
   auto* json = verify->make<bool>(false);
   add_json_option(verify, json);
   verify->example = "cell.backup";

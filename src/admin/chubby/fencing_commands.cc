@@ -85,7 +85,8 @@ void declare_evict(CommandLine* command) {
   auto* name = command->make<std::string>();
   command->add_option("name", *name, "path of the lock file")->required()->value_name("NODE");
   command->footer =
-      "The holder is told to stop. If it does not release the lock, the lock is taken away when its lease has passed. "
+      "The holder is told to stop. If it does not release the lock, the lock is taken away after its lease and "
+      "lock-delay. "
       "The command waits for that, and needs the permission to change the file's ACL. "
       "Exit codes: 0 the holder has lost the lock; 1 the lock was not held, or the request was refused; 2 bad "
       "arguments; 3 the cell did not answer, or --timeout has passed.";

@@ -17,7 +17,8 @@ constexpr int64_t kOncePerMsMax = int64_t{366} * 86'400'000;
 
 constexpr char kHeldCodes[] =
     "The command gets CONCLAVE_LOCK (the lock's path), CONCLAVE_GENERATION and CONCLAVE_SEQUENCER (fencing tokens) and "
-    "CONCLAVE_SERVERS in its environment. Signals are forwarded to the command. All of its processes are paused before "
+    "CONCLAVE_SERVERS in its environment. Common signals are forwarded to it. By default, its processes are paused "
+    "before "
     "the lease can expire, and stopped (SIGTERM, then SIGKILL) when the lock is lost. "
     "Exit codes: that of the command (128 plus the signal that ended it); 2 bad arguments; 123 the lock was not "
     "acquired; 124 the lock was lost; 125 the request was refused, or the cell did not answer; 126 the command cannot "
@@ -48,7 +49,7 @@ void add_hold_options(CommandLine* command, HoldArguments* arguments) {
       ->choices({"go", "pause", "stop"}, Option::Case::ignored);
   command
       ->add_option("--kill-after", arguments->lock.hold.kill_after,
-                   "time between SIGTERM and SIGKILL when the lock is lost; if given, also the time limit for "
+                   "maximum time between SIGTERM and SIGKILL when the lock is lost; if given, also the limit for "
                    "processes that outlive a stopped command")
       ->unit(settings::kMilliseconds)
       ->range(0, 600'000)
@@ -89,14 +90,14 @@ void declare_lock(CommandLine* command) {
   command->add_flag("--try", arguments->lock.attempt, "fail at once if the lock is not free");
   command
       ->add_option("--once-per", arguments->lock.once_per,
-                   "exit with 0 without running the command if any machine has started it in this period, even if that "
+                   "skip the command and exit 0 if any machine started it in this period (10% tolerance), even if that "
                    "run failed")
       ->range(1'000, kOncePerMsMax)
       ->excludes(shared);
   command->footer =
       std::string(
-          "--timeout limits the time to acquire the lock. Without --timeout, `conclave lock` waits up to 10 s "
-          "for the cell to answer, and then waits for the lock indefinitely.\n") +
+          "--timeout limits the time to acquire the lock (default: no limit). `conclave lock` waits up to 10 s "
+          "for the cell to answer.\n") +
       kHeldCodes;
   auto* cell = add_cell_arguments(command);
   cell->over_cells = true;
@@ -119,7 +120,7 @@ void declare_elect(CommandLine* command) {
   auto* arguments = command->make<HoldArguments>();
   auto* follow = command->make<bool>(false);
   std::string& name = arguments->lock.hold.names.emplace_back();
-  command->add_option("name", name, "path of the election's lock file, created if missing")
+  command->add_option("name", name, "the election's lock file; candidates create it if missing")
       ->required()
       ->value_name("NODE");
   add_hold_options(command, arguments);

@@ -7,7 +7,7 @@
 namespace conclave::cli {
 namespace {
 
-constexpr char kExitCodes[] = "Exit codes: 0 no damage; 1 damage was found; 2 the input cannot be read.";
+constexpr char kExitCodes[] = "Exit codes: 0 no damage; 1 damage was found; 2 bad arguments or unreadable input.";
 
 }  // namespace
 

@@ -30,8 +30,8 @@ int run_site(SiteArguments arguments) {
 
 void declare_site(CommandLine* site) {
   constexpr const char* kFooter =
-      "docs/operate/two-sites.md describes how to recover from the loss of a site. Exit codes: 0 done; 1 the recovery "
-      "was refused; 2 bad arguments.";
+      "docs/operate/two-sites.md describes how to recover from the loss of a site. Exit codes: 0 done; 1 refused or "
+      "failed; 2 bad arguments.";
   site->footer = kFooter;
   CommandLine* command =
       site->add_subcommand("recover", "abandon the replicas of a lost site, and continue without them");
