@@ -9,8 +9,8 @@ namespace conclave::cli {
 
 void declare_flow(CommandLine* flow) {
   flow->footer =
-      "Exit codes: 0 done; 1 the request was refused, or there is no such flow; 2 bad arguments, or the flow's data "
-      "cannot be read; 3 the cell did not answer.";
+      "Exit codes: 0 done; 1 the request was refused, or the flow is missing or invalid; 2 bad arguments, or the data "
+      "directory cannot be read; 3 the cell did not answer.";
 
   CommandLine* line = flow->add_subcommand("line", "show the checkpoints that a flow would roll back to, and why");
   auto* name = line->make<std::string>();

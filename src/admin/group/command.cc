@@ -8,7 +8,7 @@ namespace conclave::cli {
 namespace {
 
 constexpr char kGroupCodes[] =
-    "NAME is the group's name or its path, /groups/NAME. Exit codes: 0 done; 1 the request was refused, or the group "
+    "Exit codes: 0 done; 1 the request was refused, or the group "
     "was not found; 2 bad arguments; 3 the cell did not answer.";
 
 }  // namespace
@@ -25,7 +25,7 @@ void declare_group(CommandLine* group) {
 
   CommandLine* show = add("show", "show the members of a group, with their addresses");
   auto* shown = show->make<std::string>();
-  show->add_option("name", *shown, "name of the group")->required()->value_name("NAME");
+  show->add_option("name", *shown, "name of the group, or its path /groups/NAME")->required()->value_name("NAME");
   show->example = "prices";
   show->run = [=, cell = add_cell_arguments(show)] {
     return run_with(*cell, [&](CellRun& run) { run_group_show(run, *shown); });
@@ -33,7 +33,9 @@ void declare_group(CommandLine* group) {
 
   CommandLine* forget = add("forget", "reset a group whose members are permanently lost, discarding their state");
   auto* options = forget->make<ForgetGroupOptions>();
-  forget->add_option("name", options->name, "name of the group")->required()->value_name("NAME");
+  forget->add_option("name", options->name, "name of the group, or its path /groups/NAME")
+      ->required()
+      ->value_name("NAME");
   forget->add_flag("--yes", options->yes, "do not ask for confirmation");
   forget->add_flag("--force,-f", options->force, "reset the group even if a member still answers or has a session");
   forget->example = "prices";

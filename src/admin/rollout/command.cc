@@ -78,22 +78,21 @@ void declare_rollout(CommandLine* command) {
     return command->add_option(name, value, help)->value_name(type)->show_default()->needs(version);
   };
   add("--stages", arguments->stages, "PERCENT,...",
-      "percentage of machines that run the new version at each stage; in a stage of 0 percent, the machines download "
-      "the version but do not switch to it");
+      "approximate percentage of machines that run the new version at each stage; at 0 percent, the machines only "
+      "download it");
   add("--hold", arguments->hold, "DURATION", "how long each stage must pass health checks")->range(1, kMonthMs);
   Option* const service = add("--service", options.service, "NAME",
                               "name of the registered service whose failing health checks trigger a rollback");
-  command->add_flag("--unwatched", options.unwatched, "advance the roll-out on a timer, without health checks")
+  command->add_flag("--unwatched", options.unwatched, "advance the roll-out without health checks")
       ->needs(version)
       ->excludes(service);
   command
-      ->add_option("--failure-timeout", arguments->patience,
-                   "how long failed upgrades or health checks are tolerated before rollback")
+      ->add_option("--failure-timeout", arguments->patience, "how long failed upgrades or health checks are tolerated")
       ->alias("--patience")
       ->range(1, kMonthMs)
       ->show_default();
   add("--tolerance", options.plan.tolerance, "PERCENT",
-      "percentage of machines that may fail health checks or fail to upgrade without causing a rollback")
+      "percentage of a stage's machines that may fail health checks or fail to upgrade")
       ->range(0, 99);
   command
       ->add_option("--agent", arguments->agent, "address of the service registry agent that reports the health checks")

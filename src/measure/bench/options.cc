@@ -239,15 +239,15 @@ load and duration
   --connections N    client sessions (default 64; failover 16, watch 5000, idle 10000)
   --outstanding N    requests in flight on each connection (default 16; failover 1)
   --spread, --pin N  connect to all servers in turn (default), or only to the Nth of --servers
-  --rate OPS         write, create, read, mixed: fixed operations per second, whether or not the servers keep up;
+  --rate OPS         write, create, read, mixed: fixed operations per second, limited by --outstanding;
                      latency counts from each operation's scheduled time
-  --seconds S        measured time (default 5) after --warmup S (default 1)
-  --ops N            stop after N operations instead, with no warm-up
+  --seconds S        measured time (default 5) after --warmup S (default 1); not for watch and fill
+  --ops N            write, create, read, mixed: stop after N operations instead, with no warm-up
   --rounds N         watch: number of changes to measure (default 20)
-  --session-timeout MS   session timeout to request (default 30000); idle sessions ping at a third of it
+  --session-timeout MS   session timeout to request (default 30000)
 
 failover
-  --request-timeout MS   time without a reply before a client tries the next server (default 500)
+  --request-timeout MS   time without a reply before a client reconnects (default 500)
   --at S --signal KILL|STOP|TERM --victim PID
                      send the signal S seconds into the measurement, and measure until a write succeeds,
                      even beyond --seconds; the process is not restarted or resumed

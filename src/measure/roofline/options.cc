@@ -25,8 +25,8 @@ std::string usage() {
          "  --roofline         measure the upper bound that this machine's disk and loopback allow: run the load "
          "against a\n"
          "                     minimal log of three processes instead of --servers, and report their CPU time; "
-         "accepts\n"
-         "                     all workload options\n"
+         "watches and\n"
+         "                     failover are not implemented\n"
          "  --directory DIR    directory for the logs, on the disk to measure (default: a temporary directory)\n"
          "  --serve-only       run no load: print the addresses and process IDs, and serve until SIGINT or SIGTERM\n";
 }

@@ -68,7 +68,7 @@ void declare_gateway(CommandLine* command) {
       ->range(1, 100'000);
   command
       ->add_option("--client-timeout", program.settings.client_timeout,
-                   "session timeout for clients that stop sending heartbeats (default 12s)")
+                   "heartbeat timeout for sessions without their own TTL (default 12s)")
       ->unit(settings::kMilliseconds)
       ->range(500, 600'000);
   command

@@ -76,7 +76,7 @@ void add_source_options(CommandLine* command, SubtreeArguments* source) {
 void declare_mirror(CommandLine* command) {
   command->footer =
       "--servers, --auth, --tls-ca and --client-* apply to the target cell. See docs/addons/mirrors.md. Exit codes: 0 "
-      "done, or all mirrors are replicating; 1 a mirror is not replicating, or `mirror accept` failed; 2 bad "
+      "done, or all mirrors are replicating; 1 a mirror is not replicating, or the command failed; 2 bad "
       "arguments, or a cell rejected the arguments; 3 the target cell did not answer.";
   auto* arguments = command->make<MirrorArguments>();
   mirror::Options& options = arguments->options;
@@ -86,8 +86,8 @@ void declare_mirror(CommandLine* command) {
   command->add_option("--except", options.left_out, "exclude this source subtree; may be repeated")->value_name("PATH");
   command
       ->add_option("--max-deleted", options.deleted_percent_max,
-                   "pause for confirmation if resynchronization would delete more than this percentage of mirrored "
-                   "nodes (default 10)")
+                   "pause for confirmation if resynchronization would delete more than 10 persistent nodes and this "
+                   "percentage of the copy (default 10)")
       ->value_name("PERCENT")
       ->range(0, 100);
   command

@@ -121,7 +121,7 @@ void finish_command(CommandLine* command, Arguments* arguments, Prepare prepare)
   command
       ->add_option(
           "--site", arguments->site,
-          "this machine's site name; peers at the same site are preferred (default: peers in the same /24 network)")
+          "this machine's site name; peers at the same site are preferred (default: peers in the same /24 or /64)")
       ->value_name("NAME");
   command->add_option("--upload-limit", arguments->upload_limit, "maximum upload per second, e.g. 100Mbit or 10MB")
       ->value_name("RATE");
@@ -222,7 +222,7 @@ void add_seed(CommandLine* swarm) {
   auto* arguments = command->make<Arguments>();
   auto* port = command->make<uint16_t>(uint16_t{6969});
   add_service_arguments(command, arguments);
-  command->add_option("--listen", arguments->listen, "listen address for BitTorrent peers (default: any free port)")
+  command->add_option("--listen", arguments->listen, "listen address for BitTorrent peers (a free port if omitted)")
       ->required()
       ->value_name("ADDRESS[:PORT]");
   command->add_option("--tracker-port", *port, "port of the BitTorrent tracker, on the address given with --listen")

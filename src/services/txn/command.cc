@@ -74,8 +74,8 @@ void add_recover(CommandLine* txn, TxnArguments* arguments) {
   add_process_options(command, &arguments->recover.process);
   command->footer =
       "Transactions prepared by other software are listed but not resolved. Several recovery processes can safely run "
-      "at once. Exit codes: 0 all transactions finished, or a signal stopped a run with --every; 1 some transactions "
-      "are unfinished; 2 bad arguments; 3 the cell did not answer.";
+      "at once. Exit codes: 0 the transactions found at startup finished, or a signal stopped a run with --every; 1 "
+      "failed or timed out; 2 bad arguments; 3 the cell did not answer.";
   command->example = "--every 500ms --postgres 'host=db1 dbname=orders'";
 }
 

@@ -108,18 +108,18 @@ void declare_sim(CommandLine* command) {
   options.label = CONCLAVE_VERSION;
   options.jobs = std::max(1u, std::thread::hardware_concurrency());
   command->add_option("--seed", arguments->seed, "run one seed");
-  command->add_option("--seeds", arguments->seeds, "run these seeds")->value_name("FIRST..LAST");
+  command->add_option("--seeds", arguments->seeds, "run these seeds; --minutes overrides LAST")
+      ->value_name("FIRST..LAST");
   command->add_option("--minutes", arguments->minutes, "run seeds for this much real time")->unit(settings::kMinutes);
   command->add_option("--replay", options.replay, "run the plan in this file")->value_name("FILE");
   command->add_flag("--plan", options.print_plan, "print the seed's fault plan and exit");
   command->add_flag("--trace", options.trace, "print every simulated event and log line");
   command->add_option("--page", options.page, "write an HTML page that shows the run's events")->value_name("FILE");
-  command->add_option("--safety", arguments->safety, "simulated time during which faults are injected")
-      ->value_name("DURATION")
-      ->show_default();
+  command->add_option("--safety", arguments->safety, "simulated time with faults (default 120s; groups 8s, spread 30s)")
+      ->value_name("DURATION");
   command
       ->add_option("--profile", arguments->profile,
-                   "what to simulate: swarm (everything), locks (the lock service), proxies (locks through proxies), "
+                   "what to simulate: swarm (mixed faults), locks (the lock service), proxies (locks through proxies), "
                    "members (membership changes), tenants (clients over their limits), meetings (coinciding events), "
                    "busy (overloaded machines), disasters (loss of most or all disks), transactions (across databases "
                    "and cells), standard (five ordinary replicas), gossip (without a cell), flows, groups (process "
@@ -134,7 +134,8 @@ void declare_sim(CommandLine* command) {
   command->add_option("--engine", arguments->engine, "consensus engine of the simulated cells")
       ->choices(consensus::engine_names())
       ->show_default();
-  command->add_option("--jobs,-j", options.jobs, "worker processes (default: one per core)")->range(1, 256);
+  command->add_option("--jobs,-j", options.jobs, "worker processes, if the profile uses them (default: one per core)")
+      ->range(1, 256);
   command->add_option("--repeat", options.repeat_percent, "percent of the seeds to run twice and compare")
       ->range(0, 100);
   command->add_option("--failures-max", options.failures_max, "stop after this many failed seeds")->show_default();

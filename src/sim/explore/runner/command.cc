@@ -122,7 +122,9 @@ void declare_explore(CommandLine* command) {
       ->range(2, static_cast<int>(sim::explore::kReplicasMax))
       ->show_default();
   bound("timeouts", options.bounds.timeouts, "maximum number of election timeouts");
-  bound("resends", options.bounds.resends, "maximum number of retransmission timeouts, at most 8");
+  command->add_option("--resends", options.bounds.resends, "maximum number of retransmission timeouts")
+      ->range(0, static_cast<int>(sim::explore::kResendsMax))
+      ->show_default();
   bound("crashes", options.bounds.crashes, "maximum number of crashes, each tried with every partial write");
   bound("proposals", options.bounds.proposals, "maximum number of proposed values");
   bound("reads", options.bounds.reads, "maximum number of read barriers");

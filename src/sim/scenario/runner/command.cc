@@ -58,7 +58,9 @@ void declare_scenario(CommandLine* command) {
       ->value_name("FILE");
   Option* rewrite =
       command->add_flag("--rewrite", arguments->rewrite, "replace the files' expected output with the actual output");
-  command->add_option("--engine", arguments->engine, "engine for scenarios that specify none; report only errors")
+  command
+      ->add_option("--engine", arguments->engine,
+                   "engine for scenarios that specify none (raft and zab skip the others); report only errors")
       ->choices(consensus::engine_names(), Option::Case::ignored)
       ->excludes(rewrite);
   command->add_option("--seeds", arguments->seeds, "repeat with each of these seed offsets; report only errors")
