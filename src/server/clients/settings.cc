@@ -38,8 +38,7 @@ std::vector<settings::Setting> clients_section(ClientsSettings& s) {
       {"clients.connect_timeout_ms", "", &limits.connect_timeout, "ms",
        "Timeout for receiving the first request of a new connection.", 1, kDay},
       {"clients.partial_frame_timeout_ms", "", &limits.partial_frame_timeout, "ms",
-       "Timeout for receiving the rest of an incomplete request. The timeout grows by one second for every 10 kB "
-       "received.",
+       "Timeout for receiving the rest of an incomplete request. Every 10 kB received restores up to one second of it.",
        1, kDay},
       {"clients.watches_per_connection_max", "", &limits.watches.watches_per_watcher_max, "watches",
        "Maximum number of watches per connection. A connection that exceeds this limit is closed.", 1, kMany},
@@ -58,7 +57,7 @@ std::vector<settings::Setting> clients_section(ClientsSettings& s) {
        "Return ZooKeeper error -125 when a quota or limit is exceeded. If false, the server returns error -1, for "
        "clients that do not recognize -125."},
       {"clients.four_letter_words", "4lw.commands.whitelist", &s.options.four_letter_words, "words",
-       "Four-letter words that the server answers (`*` means all)."},
+       "Four-letter words to enable (`*` means all); `srvr` is always enabled."},
       {"clients.standalone", "standaloneEnabled", &s.options.standalone_enabled, "",
        "Hide the address of a cell with one member from clients that follow `/zookeeper/config`, such as Curator."},
       {"clients.super_digest", "DigestAuthenticationProvider.superDigest", &s.options.super_digest, "super:hash",

@@ -53,7 +53,7 @@ std::vector<settings::Setting> etcd_section(EtcdSettings& s, replica::Options& r
        "`memory.bytes`, or 256 MiB if that is unknown.",
        0, kBytesMax},
       {"etcd.history_min_ms", "", &history.age_min, "ms",
-       "Minimum age of key versions before automatic compaction. If versions below this age use half of "
+       "Minimum age of key versions before automatic compaction. If overwritten values use half of "
        "`memory.tree_bytes_max`, puts are refused.",
        1'000, kDay},
       {"etcd.lease_checkpoint_ms", "", &replica.lease_checkpoint_interval, "ms",
@@ -63,7 +63,7 @@ std::vector<settings::Setting> etcd_section(EtcdSettings& s, replica::Options& r
       {"etcd.progress_ms", "", &s.options.progress_interval, "ms",
        "Interval between progress notifications to idle watches that request them.", 100, kDay},
       {"etcd.request_timeout_ms", "", &s.options.request_timeout, "ms",
-       "Time after which an unfinished request fails with `request timed out`.", 100, kDay},
+       "Request timeout (`request timed out`); it excludes watches and lock waits.", 100, kDay},
       {"etcd.token_ms", "", &s.options.token_lifetime, "ms", "Time after which an unused authentication token expires.",
        1'000, 3650 * kDay},
       {"etcd.request_bytes_max", "", &limits.request_sizes.write, "bytes",
@@ -78,8 +78,8 @@ std::vector<settings::Setting> etcd_section(EtcdSettings& s, replica::Options& r
        "Maximum number of watches. Memory for watches is also limited to 1/16 of `memory.bytes`, and to 512 MiB.", 1,
        kMany},
       {"etcd.answer_bytes_max", "", &limits.answer_bytes_max, "bytes",
-       "Maximum size of a response to `conclave etcd grpc` 0.1.0, which cannot stream responses. The default is capped "
-       "at 1/32 of `memory.bytes`.",
+       "Maximum size of a response to `conclave etcd grpc` 0.1.0, which cannot stream responses. The default depends "
+       "on `memory.bytes`.",
        4 * kMiB, 1'024 * kMiB},
       {"etcd.unsent_bytes_max", "", &limits.unsent_bytes_max, "bytes",
        "Total buffer memory for unsent responses and incomplete requests. Near the limit, large responses wait and "

@@ -66,20 +66,19 @@ void add_clients(const Figures& figures, List& list) {
   list.gauge("max_latency", s.latencies.max_ms, "Maximum request latency, in ms");
   list.times("readlatency", figures.reads, "Latency of read requests, in ms");
   list.times("updatelatency", figures.updates, "Latency of write requests, in ms");
-  list.gauge("packets_received", s.received, "Requests received");
+  list.gauge("packets_received", s.received, "ZooKeeper requests received");
   list.gauge("packets_sent", s.sent, "Responses and watch events sent");
   list.gauge("num_alive_connections", figures.connections, "Open connections of ZooKeeper clients");
   list.gauge("outstanding_requests", s.outstanding, "Requests in progress");
-  list.gauge("auth_failed_count", s.auth_failed, "Failed authentication attempts");
+  list.gauge("auth_failed_count", s.auth_failed, "Failed ZooKeeper logins");
   list.gauge("last_client_response_size", s.responses.last, "Bytes in the last response; -1 if none");
   list.gauge("min_client_response_size", s.responses.min, "Bytes in the smallest response; -1 if none");
   list.gauge("max_client_response_size", s.responses.max, "Bytes in the largest response; -1 if none");
-  list.counter("bytes_received_count", s.received_bytes, "Bytes received from clients");
-  list.counter("response_bytes", s.sent_bytes, "Bytes sent to clients");
+  list.counter("bytes_received_count", s.received_bytes, "Bytes from ZooKeeper clients");
+  list.counter("response_bytes", s.sent_bytes, "Bytes to ZooKeeper clients");
   list.counter("connection_request_count", s.connect_requests, "Requests to create or resume a session");
   list.counter("connection_revalidate_count", s.sessions_resumed, "Requests to resume a session");
-  list.counter("revalidate_count", s.sessions_confirmed,
-               "Sessions of reconnecting clients that this replica revalidated with the master");
+  list.counter("revalidate_count", s.sessions_confirmed, "Session revalidations that this replica sent to the master");
   list.counter("connection_rejected", s.connections_rejected, "Connections refused by a limit");
   list.counter("connection_drop_count", s.connections_dropped, "Connections closed because of an error or a limit");
   list.gauge("conclave_watch_events_sent", s.watch_events, "Watch events sent");
@@ -89,7 +88,7 @@ void add_state(const Figures& figures, List& list) {
   list.gauge("znode_count", figures.nodes, "Nodes in the tree");
   list.gauge("ephemerals_count", figures.ephemerals, "Ephemeral nodes");
   list.gauge("approximate_data_size", figures.data_bytes, "Approximate size of all paths and data, in bytes");
-  list.gauge("watch_count", figures.watches, "Watches set by clients of this server");
+  list.gauge("watch_count", figures.watches, "ZooKeeper watches on this server");
   list.gauge("global_sessions", figures.replica.sessions_global, "Sessions replicated across the cell");
   list.gauge("local_sessions", figures.local_sessions, "Sessions local to this server");
 }

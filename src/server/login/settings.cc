@@ -30,7 +30,7 @@ std::vector<settings::Setting> login_section(LoginSettings& s) {
       {"login.super_subject", "X509AuthenticationProvider.superUser", &s.super_subject, "subject",
        "Subject of the client certificate that has all permissions, as shown by `whoami` (empty means none)."},
       {"login.required", "enforce.auth.enabled", &s.required, "",
-       "Refuse clients that have not authenticated by one of `schemes` or as the super user."},
+       "Refuse ZooKeeper and lock service clients not authenticated by one of `schemes` or as the super user."},
       {"login.schemes", "enforce.auth.schemes", &s.schemes, "schemes",
        "Authentication schemes (`sasl`, `x509`, `digest`, `ip`) that satisfy `login.required`, which needs at least "
        "one. The `digest` scheme accepts any password, and `ip` accepts any address. In zoo.cfg, "

@@ -38,7 +38,7 @@ std::vector<settings::Setting> memory_section(MemorySettings& s) {
        0, kBytesMax},
       {"memory.tree_bytes_max", "", &s.tree_bytes_max, "bytes",
        "Memory limit of the data tree (0 means about half of `memory.bytes` up to 4 GiB, and 70 % from 7 GiB on). "
-       "Above this limit, writes that need more memory are refused.",
+       "Above it, writes that add data are refused.",
        0, kBytesMax},
       {"memory.warning_percent", "", &s.warning_percent, "%",
        "Log a warning when the tree reaches this percentage of its memory limit.", 1, 100},

@@ -16,8 +16,8 @@ constexpr int64_t kNetworkThreadsMax = 64;
 std::vector<settings::Setting> network_section(NetworkSettings& s) {
   return {{"network.threads", "", &s.threads_given, "threads",
            "Number of threads for client sockets and TLS (0 means that the event loop does this work). With -1, the "
-           "server uses the environment variable `CONCLAVE_NETWORK_THREADS`, or else the number of available cores "
-           "minus two, up to 8.",
+           "server uses the environment variable `CONCLAVE_NETWORK_THREADS`, or else the available cores minus two, up "
+           "to 8 and one per 128 MiB of memory.",
            NetworkSettings::kAutomatic, kNetworkThreadsMax}};
 }
 

@@ -27,11 +27,11 @@ std::vector<settings::Setting> replica_section(ReplicaSettings& s) {
       {"replica.data_directory", "dataDir", &s.data_directory, "path",
        "Required directory for snapshots and, by default, the journal (the write-ahead log)."},
       {"replica.journal_directory", "dataLogDir", &s.journal_directory, "path",
-       "Directory for the journal, for example on a dedicated disk (empty means the data directory)."},
+       "Directory for the journal (empty means the data directory)."},
       {"replica.listen_on_all_addresses", "quorumListenOnAllIPs", &s.listen_on_all_addresses, "",
        "Listen for peers on every interface instead of on this replica's peer address only."},
       {"replica.ignore_zookeeper_data", "", &s.ignore_zookeeper_data, "",
-       "Start with an empty tree even if the directories hold data of Apache ZooKeeper, which is not read."},
+       "Start empty even if the directories hold data of Apache ZooKeeper, which is not read."},
       {"replica.core_files", "", &s.core_files, "",
        "Allow core files after a crash, and debuggers run by the same user. Core files and debuggers expose keys and "
        "passwords."},
@@ -60,15 +60,15 @@ std::vector<settings::Setting> replica_section(ReplicaSettings& s) {
        "rank and has caught up.",
        0, 1'000'000},
       {"replica.rank_wait_ms", "", &s.options.rank_wait, "ms",
-       "How long a higher-ranked voter must stay caught up before it becomes master. The wait doubles whenever that "
-       "voter fails again as master within an hour.",
+       "How long a higher-ranked voter must stay caught up before it becomes master. The wait doubles, up to 128-fold, "
+       "when that voter fails again as master within an hour.",
        100, kDay},
       {"replica.forward_retry_ms", "", &s.options.forward_retry, "ms",
        "Retry interval for unanswered requests that were forwarded to the master.", 10, kDay},
       {"replica.transactions_in_flight_max", "", &s.options.transactions_in_flight_max, "transactions",
        "Maximum number of transactions that the master has accepted but not yet applied.", 1, 1 << 20},
       {"replica.transaction_bytes_in_flight_max", "", &s.options.transaction_bytes_in_flight_max, "bytes",
-       "Maximum total size of the transactions in flight.", kMiB, 4'096 * kMiB},
+       "Total size of transactions in flight at which further ones wait.", kMiB, 4'096 * kMiB},
   };
 }
 
@@ -78,11 +78,10 @@ std::vector<settings::Setting> tree_section(ReplicaSettings& s) {
   state::EvaluatorSettings& evaluator = options.evaluator;
   return {
       {"tree.enforce_quota", "enforceQuota", &evaluator.enforce_quota, "",
-       "Refuse writes above a quota instead of only logging them."},
+       "Refuse writes above a hard quota instead of only logging them."},
       {"tree.extended_types", "extendedTypesEnabled", &evaluator.extended_types, "",
        "Allow nodes with a time to live."},
-      {"tree.skip_acl", "skipACL", &evaluator.skip_acl, "",
-       "Do not check access control lists: every client may do everything."},
+      {"tree.skip_acl", "skipACL", &evaluator.skip_acl, "", "Do not check access control lists of ZooKeeper clients."},
       {"tree.container_check_interval_ms", "znode.container.checkIntervalMs", &options.container_check_interval, "ms",
        "How often the master looks for empty container nodes and expired TTL nodes.", 1, kDay},
       {"tree.reaped_per_check_max", "znode.container.maxPerMinute", &options.reaped_per_check_max, "nodes",
@@ -104,26 +103,27 @@ std::vector<settings::Setting> storage_section(ReplicaSettings& s) {
   replica::Options& options = s.options;
   return {
       {"storage.snapshot_every", "snapCount", &options.snapshot_entries, "transactions",
-       "Take a snapshot after this many transactions.", 2, kMany},
+       "Take a snapshot after this many transactions, subject to `snapshot_share_percent`.", 2, kMany},
       {"storage.snapshot_bytes",
        "snapSizeLimitInKb",
        &options.snapshot_bytes,
        "bytes (zoo.cfg: KiB)",
-       "Take a snapshot before `snapshot_every` is reached if the log has grown by this size.",
+       "Also take a snapshot after this much log growth, subject to `snapshot_share_percent`.",
        kMiB,
        int64_t{1} << 50,
        {},
        kibibytes},
       {"storage.snapshot_share_percent", "", &options.snapshot_share_percent, "%",
-       "Postpone a snapshot until the log has grown by this percentage of the state's size. Higher values mean fewer "
-       "snapshots and slower restarts.",
+       "Postpone a snapshot until the log has grown by at least this percentage of the state's size. Higher values "
+       "mean fewer snapshots and slower restarts.",
        0, 10'000},
       {"storage.entries_kept_in_memory", "commitLogCount", &options.entries_kept_in_memory, "entries",
-       "Number of log entries before a snapshot that stay in memory for lagging replicas.", 0, kMany},
+       "Log entries before a snapshot that stay in memory for lagging replicas, within `log_bytes_in_memory`.", 0,
+       kMany},
       {"storage.log_bytes_in_memory", "", &options.log_bytes_in_memory, "bytes",
        "Size of the applied log kept in memory. A replica that needs older log entries gets a snapshot. While a "
-       "replica is catching up, or down for up to 30 s, the limit is four times this setting plus the state's size "
-       "(twice the state's size during a snapshot transfer).",
+       "replica is catching up, or down for up to 30 s, the limit grows by up to four times this setting plus the "
+       "state's size (counted twice during a snapshot transfer).",
        kMiB, int64_t{1} << 40},
       {"storage.snapshots_kept", "autopurge.snapRetainCount", &options.snapshots_kept, "snapshots",
        "Number of snapshots to keep, unless the disk is nearly full. A snapshot is not deleted while it is being sent "
@@ -133,7 +133,7 @@ std::vector<settings::Setting> storage_section(ReplicaSettings& s) {
        "preAllocSize",
        &options.journal_segment_bytes,
        "bytes (zoo.cfg: KiB)",
-       "Preallocated size of each journal file.",
+       "Preallocated size of a full replica's journal files.",
        kMiB,
        4'096 * kMiB,
        {},
@@ -211,26 +211,25 @@ std::vector<settings::Setting> consensus_section(ReplicaSettings& s) {
        "Maximum clock drift between replicas that leases tolerate, in parts per million.", 0, 100'000},
       {"consensus.tick_ms", "", &config.tick, "ms", "How often the consensus engine checks its timers.", 1, 1'000},
       {"consensus.heartbeat_ms", "", &config.heartbeat, "ms",
-       "Interval between the master's heartbeats; it may differ between replicas. Each heartbeat grants the master a "
-       "lease of three intervals plus a tick, capped at the minimum election timeout. Before restarting a replica with "
-       "a shorter heartbeat interval, tick or election timeout, keep the replica down until the last lease it granted "
-       "expires.",
+       "Interval between the master's heartbeats; it may differ between replicas. Each heartbeat grants a lease of "
+       "three intervals plus a tick and a round trip, capped at the minimum election timeout. Before restarting a "
+       "replica with a shorter heartbeat interval, tick or election timeout, keep the replica down until the last "
+       "lease it granted expires.",
        1, 60'000},
       {"consensus.election_timeout_min_ms", "", &config.election_timeout_min, "ms",
-       "Minimum time without a heartbeat before a replica starts an election. The minimum and maximum election "
-       "timeouts grow by the measured round-trip time, and on a busy machine by four times the longest recent delay, "
-       "up to a second. Time during which the replica was paused does not count towards the timeout. A master whose "
-       "process exits is replaced immediately.",
+       "Minimum time without a heartbeat before a replica starts an election. Both election timeouts grow with the "
+       "measured round-trip time, and on a busy machine by four times the longest recent delay, up to a second. Time "
+       "during which the replica was paused does not count towards the timeout. A master whose process exits is "
+       "replaced immediately.",
        10, 600'000},
       {"consensus.election_timeout_max_ms", "", &config.election_timeout_max, "ms",
-       "Maximum election timeout. Each replica picks a random election timeout between the minimum and the maximum.",
-       10, 600'000},
+       "Maximum election timeout. Replicas pick random timeouts between the minimum and the maximum.", 10, 600'000},
       {"consensus.slots_in_flight_max", "", &config.slots_in_flight_max, "positions",
        "Maximum number of log entries that are proposed but not yet committed.", 1, 1 << 20},
       {"consensus.bytes_in_flight_max", "", &config.bytes_in_flight_max, "bytes",
        "Maximum total size of uncommitted proposals.", kMiB, 4'096 * kMiB},
       {"consensus.message_bytes_max", "", &config.message_bytes_max, "bytes",
-       "Maximum payload of a message between replicas.", 64 << 10, 256 * kMiB},
+       "Size at which batches of log entries between replicas are split.", 64 << 10, 256 * kMiB},
   };
 }
 

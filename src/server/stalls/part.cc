@@ -11,7 +11,7 @@ namespace {
 
 PartFigures longest_turn(std::string_view window, const LongestTurn::Turn& turn) {
   return {.kind = PartFigures::Kind::gauge,
-          .help = "CPU time of the longest event loop iteration in the labelled time window, in microseconds",
+          .help = "Highest CPU time of an event loop iteration in the labelled time window, in microseconds",
           .figures = {{"loop_longest_turn_cpu_us", static_cast<uint64_t>(turn.cpu.us)}},
           .in_mntr = false,
           .labels = fmt::format(R"(window="{}",job_name="{}")", window, turn.job)};

@@ -61,7 +61,7 @@ std::vector<settings::Setting> tls_section(TlsSettings& s) {
       {"tls.versions", "ssl.enabledProtocols", &s.versions, "versions",
        "TLS versions to offer. In zoo.cfg, `ssl.protocol` is used if `ssl.enabledProtocols` is not set."},
       {"tls.ciphers", "ssl.ciphersuites", &s.ciphers, "ciphers",
-       "Allowed cipher suites, by their IANA or OpenSSL names (empty means OpenSSL's default)."},
+       "Allowed cipher suites, by IANA or OpenSSL name. A TLS version with none listed uses OpenSSL's default."},
   };
 }
 
@@ -73,8 +73,8 @@ std::vector<settings::Setting> peer_tls_section(PeerTlsSettings& s) {
        "Accept both TLS and unencrypted connections from other replicas, regardless of `peers`. Enable this setting "
        "while a running cell moves to TLS."},
       {"tls.peer_hosts", "ssl.quorum.hostnameVerification", &s.check_hosts, "",
-       "Require that a replica's certificate is valid for its host. If false, any certificate signed by "
-       "`peer_authorities` is accepted from a replica."},
+       "Require that a replica's certificate is valid for its host. If false, any valid certificate from "
+       "`peer_authorities` is accepted."},
       {"tls.peer_certificate", "ssl.quorum.keyStore.location", &s.certificate, "path",
        "Certificate presented to other replicas; if empty, `certificate` is used with its key and password."},
       {"tls.peer_key", "", &s.key, "path",
