@@ -53,6 +53,7 @@ void put_now(Run& run, const std::shared_ptr<PutOptions>& put) {
   with_open(run, put->name, std::move(open), [&run, put](const Opened& opened) {
     if (opened.created) return print_written(run, put->name, opened.stat);
     if (put->directory && opened.stat.directory) return print_written(run, put->name, opened.stat);
+    if (put->directory) return run.fail(put->name, CallError{CallCode::not_a_directory, "a file has this name"});
     run.service().set_contents(opened.handle, put->contents, put->generation,
                                [&run, put](const Outcome<Stat>& written) {
                                  if (!written) return run.fail(put->name, written.error());
