@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <fmt/ranges.h>
 #include <iterator>
+#include <utility>
 
 #include "base/codec/text.h"
 #include "settings/spelling/near.h"
@@ -145,6 +146,7 @@ Result<Command> parse_command(std::span<const std::string> words) {
       const std::string text = attached ? word.substr(letter + 1) : words[++i];
       const auto value = settings::parse_integer(text);
       if (!value) return usage_fault(spec, fmt::format("-{}: {}", flag, value.error().message));
+      if (flag == 'v' && !std::in_range<int32_t>(*value)) return usage_fault(spec, "-v: the version is out of range");
       command.numbers[flag] = *value;
       break;
     }

@@ -45,6 +45,7 @@ TEST(ShellCommandLine, OptionsAnywhereAndBundled) {
   EXPECT_TRUE(ls.has('s') && ls.has('R') && !ls.has('w'));
   EXPECT_THAT(ls.arguments, ElementsAre("/a"));
   EXPECT_EQ(parse("set -v 5 /a x").value().number('v', -1), 5);
+  EXPECT_EQ(parse("set -v 2147483647 /a x").value().number('v', -1), INT32_MAX);
   EXPECT_EQ(parse("set -v5 /a x").value().number('v', -1), 5);
   EXPECT_EQ(parse("set -sv -1 /a x").value().number('v', 0), -1);
   EXPECT_EQ(parse("set /a x").value().number('v', -1), -1);
@@ -64,6 +65,7 @@ TEST(ShellCommandLine, EveryErrorNamesTheUsage) {
       {"ls /a/", "ls: the path \"/a/\" ends in a slash; usage: "},
       {"ls /a//b", "ls: the path \"/a//b\" has an empty component; usage: "},
       {"set -v x /a b", "set: -v: \"x\" is not a whole number; usage: "},
+      {"delete -v 4294967295 /a", "delete: -v: the version is out of range; usage: "},
       {"delete /a -v", "delete: -v needs a number; usage: "},
       {"whoami me", "whoami: unexpected extra argument \"me\"; usage: whoami"},
   };
