@@ -20,7 +20,7 @@ Filter::Filter(const std::vector<Operation>& operations, std::vector<std::string
 
 bool Filter::wants(Operation operation, std::string_view node) const {
   if (!operations_.test(static_cast<size_t>(operation))) return false;
-  if (subtrees_.empty() || node.empty()) return true;
+  if (subtrees_.empty() || node.empty() || operation == Operation::reconfig) return true;
   return std::ranges::any_of(subtrees_, [node](std::string_view top) {
     return node.starts_with(top) &&
            (node.size() == top.size() || node[top.size()] == '/' || CONCLAVE_PLANT(subtree_by_letters));

@@ -45,5 +45,10 @@ TEST(AuditFilter, ASubtreeIsItsNodeAndAllBelow) {
   EXPECT_TRUE(Filter({}, {"/"}).wants(Operation::set_acl, "/"));
 }
 
+TEST(AuditFilter, SubtreesDoNotHideChangesToTheCell) {
+  EXPECT_TRUE(Filter({}, {"/a"}).wants(Operation::reconfig, "/zookeeper/config"));
+  EXPECT_FALSE(Filter({Operation::create}, {"/a"}).wants(Operation::reconfig, "/zookeeper/config"));
+}
+
 }  // namespace
 }  // namespace conclave::audit
