@@ -28,7 +28,7 @@ int run(const ScenarioArguments& arguments) {
   if (!arguments.record.empty() && (arguments.paths.size() != 1 || seeds->size() != 1))
     return refuse("--record needs exactly one FILE and one seed");
   const bool as_written = arguments.seeds.empty() && arguments.engine.empty();
-  size_t failed = 0, passed = 0;
+  size_t failed = 0, passed = 0, skipped = 0;
   for (const std::string& path : arguments.paths) {
     const auto files = scenario_files(path);
     if (!files) return refuse(files.error());
@@ -39,13 +39,14 @@ int run(const ScenarioArguments& arguments) {
                                         ? record_scenario(file, seeds->front(), *engine, arguments.record)
                                     : as_written ? run_scenario(file, arguments.rewrite)
                                                  : run_under(file, *seeds, *engine);
-      ++(result.passed ? passed : failed);
+      ++(result.skipped ? skipped : result.passed ? passed : failed);
       if (result.rewritten) print_note("{}: rewritten\n", file.string());
       print_note("{}", result.message);
     }
   }
+  if (skipped > 0) print_note("{} skipped, which specify their own engine\n", skipped);
   print_note("{} passed, {} failed\n", passed, failed);
-  print_json_result(JsonObject().number("passed", passed).number("failed", failed));
+  print_json_result(JsonObject().number("passed", passed).number("failed", failed).number("skipped", skipped));
   return failed == 0 ? 0 : 1;
 }
 
@@ -70,7 +71,7 @@ void declare_scenario(CommandLine* command) {
       ->value_name("FILE")
       ->excludes(rewrite);
   add_json_option(command);
-  command->footer = "Exit codes: 0 all scenarios passed; 1 an output differs or reports an error; 2 bad arguments.";
+  command->footer = "Exit codes: 0 no scenario failed; 1 an output differs or reports an error; 2 bad arguments.";
   command->example = "tests/scenarios";
   command->run = [=] { return run(*arguments); };
 }

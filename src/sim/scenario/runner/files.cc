@@ -86,9 +86,10 @@ ScenarioResult run_under(const fs::path& file, const std::vector<int64_t>& seeds
   const auto text = read(file);
   const auto script = text ? parse(file, *text) : std::unexpected(text.error());
   if (!script) return {.message = script.error().message + "\n"};
+  if (engine != consensus::EngineKind::paxos && !sim::scenario::is_for(*script, engine))
+    return {.skipped = true, .message = {}};
   ScenarioResult result;
-  const bool fixed = engine != consensus::EngineKind::paxos && !sim::scenario::is_for(*script, engine);
-  for (const int64_t seed : fixed ? std::vector<int64_t>() : seeds) {
+  for (const int64_t seed : seeds) {
     const auto now = run_script(file, *script, {.more_seed = seed, .engine = engine});
     const std::string found = now ? found_in(file.string(), *now) : now.error().message + "\n";
     if (!found.empty()) result.message += fmt::format("{}, with seeds {} higher: {}", to_string(engine), seed, found);

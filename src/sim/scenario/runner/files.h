@@ -16,6 +16,7 @@ Result<std::vector<std::filesystem::path>> scenario_files(const std::filesystem:
 
 struct ScenarioResult {
   bool passed = false;
+  bool skipped = false;  // The script is for another engine.
   bool rewritten = false;
   std::string message;  // why it failed: places and differences, or what is wrong with the file
 };

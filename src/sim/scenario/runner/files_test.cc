@@ -86,9 +86,9 @@ TEST_F(ScenarioFiles, ACellThatNamesNoEngineRunsOnEach) {
   write("engines raft\ncell\nuntil master 2 within=1s\ncheck\n----\n");
   EXPECT_FALSE(run_under(file, {0}, EngineKind::raft).passed);
   write("engines paxos\ncell\nuntil master 2 within=1s\ncheck\n----\n");
-  EXPECT_TRUE(run_under(file, {0}, EngineKind::raft).passed) << "it says that it is for Paxos alone";
+  EXPECT_TRUE(run_under(file, {0}, EngineKind::raft).skipped) << "it says that it is for Paxos alone";
   write("cell engine=paxos\nuntil master 2 within=1s\ncheck\n----\n");
-  EXPECT_TRUE(run_under(file, {0}, EngineKind::raft).passed) << "its cell names an engine";
+  EXPECT_TRUE(run_under(file, {0}, EngineKind::raft).skipped) << "its cell names an engine";
 }
 
 TEST_F(ScenarioFiles, WhatIsNoScenarioIsNamedWithItsPlace) {
