@@ -144,9 +144,10 @@ def memory():
 
 def settings():
     with serving() as cell:
-        cell.restart(2, {"skipACL": "yes", "conclave.consensus.heartbeat_ms": 20})
+        cell.restart(2, {"skipACL": "yes", "conclave.consensus.heartbeat_ms": 20, "conclave.chubby.lease_min_ms": 2500,
+                         "conclave.etcd.keep_alive_needs_login": "true"})
         said = finds(cell, "settings", f"tree.skip_acl differs: the default on replica 1 ({cell.hosts(1)}), replica 3")
-        expect("heartbeat" not in said, said)
+        expect("heartbeat" not in said and "lease_min_ms differs" in said and "needs_login differs" in said, said)
         cell.restart(2, {"4lw.commands.whitelist": "srvr"})
         finds(cell, "unchecked", "voter 2")
 
