@@ -59,7 +59,8 @@ void declare_sequencer(CommandLine* parent) {
   auto* text = command->make<std::string>();
   command->add_option("sequencer", *text, "one sequencer per line; all must be valid (default: CONCLAVE_SEQUENCER)")
       ->value_name("SEQUENCER");
-  command->footer = "Exit codes: 0 valid; 1 not valid; 2 bad arguments; 3 the cell did not answer.";
+  command->footer =
+      "Exit codes: 0 valid; 1 not valid; 2 bad arguments; 3 the cell did not answer or refused the session.";
   auto* cell = add_cell_arguments(command);
   cell->over_cells = true;
   command->example = "'conclave-lock/1 x 2a00000007 /jobs/nightly'";
@@ -89,7 +90,7 @@ void declare_evict(CommandLine* command) {
       "lock-delay. "
       "The command waits for that, and needs the permission to change the file's ACL. "
       "Exit codes: 0 the holder has lost the lock; 1 the lock was not held, or the request was refused; 2 bad "
-      "arguments; 3 the cell did not answer, or --timeout has passed.";
+      "arguments; 3 the cell did not answer or refused the session, or --timeout has passed.";
   auto* cell = add_cell_arguments(command);
   command->example = "/jobs/nightly";
   command->run = [=] {

@@ -15,7 +15,7 @@ namespace {
 
 constexpr char kExitCodes[] =
     "Node paths have the form /path or /ls/CELL/path. Exit codes: 0 done; 1 the request was refused; 2 bad arguments; "
-    "3 the cell did not answer.";
+    "3 the cell did not answer or refused the session.";
 
 CellArguments* add_file_arguments(CommandLine* command) {
   command->footer = kExitCodes;

@@ -129,7 +129,7 @@ void declare_elect(CommandLine* command) {
   command->add_flag("--follow", *follow, "keep running and print each new primary (only if no command is given)");
   command->footer = std::string(
                         "If no command is given, `conclave elect` prints the current primary; the exit code is 1 if "
-                        "there is no primary, and 3 if the cell did not answer.\n") +
+                        "there is no primary, and 3 if the cell did not answer or refused the session.\n") +
                     kHeldCodes;
   auto* cell = add_cell_arguments(command);
   cell->over_cells = true;

@@ -17,13 +17,14 @@ void declare_events(CommandLine* events) {
 }
 
 void declare_locks(CommandLine* locks) {
-  locks->footer = "Exit codes: 0 done; 1 there is a deadlock; 2 bad arguments; 3 the cell did not answer.";
+  locks->footer =
+      "Exit codes: 0 done; 1 there is a deadlock; 2 bad arguments; 3 the cell did not answer or refused the session.";
   auto* locks_cell = add_cell_arguments(locks);
   locks->run = [=] { return run_with(*locks_cell, run_locks); };
 }
 
 void declare_sessions(CommandLine* sessions) {
-  sessions->footer = "Exit codes: 0 done; 2 bad arguments; 3 the cell did not answer.";
+  sessions->footer = "Exit codes: 0 done; 2 bad arguments; 3 the cell did not answer or refused the session.";
   auto* sessions_cell = add_cell_arguments(sessions);
   sessions->run = [=] { return run_with(*sessions_cell, run_sessions); };
 }

@@ -10,7 +10,7 @@ namespace conclave::cli {
 void declare_flow(CommandLine* flow) {
   flow->footer =
       "Exit codes: 0 done; 1 the request was refused, or the flow is missing or invalid; 2 bad arguments, or the data "
-      "directory cannot be read; 3 the cell did not answer.";
+      "directory cannot be read; 3 the cell did not answer or refused the session.";
 
   CommandLine* line = flow->add_subcommand("line", "show the checkpoints that a flow would roll back to, and why");
   auto* name = line->make<std::string>();

@@ -104,7 +104,7 @@ void declare_txn(CommandLine* txn) {
   forget->footer = kCodes;
   add_recover(txn, arguments);
   show->example = "3f9a";
-  forget->example = "3f9a orders";
+  forget->example = "3f9a 'postgres 7301/orders'";
 }
 
 }  // namespace conclave::cli

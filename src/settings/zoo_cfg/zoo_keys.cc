@@ -94,7 +94,7 @@ constexpr IgnoredKey kIgnored[] = {
     {"pathStats.*", "per-path statistics are not supported"},
     {"messageTracker.*", kLearner},
     {"digest.enabled", "the data digest (checksum) is always computed"},
-    {"closeSessionTxn.enabled", "Conclave always closes a session and deletes its ephemeral nodes in one transaction"},
+    {"closeSessionTxn.enabled", "Conclave uses its own transactions to close a session"},
     {"emulate353TTLNodes", "the TTL node encoding of ZooKeeper 3.5.3 is not supported"},
     {"znode.container.maxNeverUsedIntervalMs", "Conclave does not delete a container node that has never had a child"},
     {"enableEagerACLCheck", "the master always checks ACLs before it proposes a write"},
