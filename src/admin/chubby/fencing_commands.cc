@@ -87,10 +87,9 @@ void declare_evict(CommandLine* command) {
   command->add_option("name", *name, "path of the lock file")->required()->value_name("NODE");
   command->footer =
       "The holder is told to stop. If it does not release the lock, the lock is taken away after its lease and "
-      "lock-delay. "
-      "The command waits for that, and needs the permission to change the file's ACL. "
-      "Exit codes: 0 the holder has lost the lock; 1 the lock was not held, or the request was refused; 2 bad "
-      "arguments; 3 the cell did not answer or refused the session, or --timeout has passed.";
+      "lock-delay. The command waits for that, and needs the permission to change the file's ACL. Exit codes: 0 the "
+      "holder has lost the lock; 1 the lock was not held, or the request was refused; 2 bad arguments; 3 the cell did "
+      "not answer or refused the session, or --timeout has passed.";
   auto* cell = add_cell_arguments(command);
   command->example = "/jobs/nightly";
   command->run = [=] {

@@ -18,11 +18,10 @@ constexpr int64_t kOncePerMsMax = int64_t{366} * 86'400'000;
 constexpr char kHeldCodes[] =
     "The command gets CONCLAVE_LOCK (the lock's path), CONCLAVE_GENERATION and CONCLAVE_SEQUENCER (fencing tokens) and "
     "CONCLAVE_SERVERS in its environment. Common signals are forwarded to it. By default, its processes are paused "
-    "before "
-    "the lease can expire, and stopped (SIGTERM, then SIGKILL) when the lock is lost. "
-    "Exit codes: that of the command (128 plus the signal that ended it); 2 bad arguments; 123 the lock was not "
-    "acquired; 124 the lock was lost; 125 the request was refused, or the cell did not answer; 126 the command cannot "
-    "be run; 127 the command was not found.";
+    "before the lease can expire, and stopped (SIGTERM, then SIGKILL) when the lock is lost. Exit codes: that of the "
+    "command (128 plus the signal that ended it); 2 bad arguments; 123 the lock was not acquired; 124 the lock was "
+    "lost; 125 the request was refused, or the cell did not answer; 126 the command cannot be run; 127 the command was "
+    "not found.";
 
 struct HoldArguments {
   LockOptions lock;

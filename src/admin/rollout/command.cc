@@ -103,8 +103,7 @@ void declare_rollout(CommandLine* command) {
   auto* cell = add_cell_arguments(command);
   command->footer =
       "Exit codes: 0 done, also with --back; 1 the roll-out was rolled back, refused or interrupted, or the machines "
-      "did not confirm it; "
-      "2 bad arguments; 3 the cell or the registry agent did not answer.";
+      "did not confirm it; 2 bad arguments; 3 the cell or the registry agent did not answer.";
   command->example = "/releases/web 4711 --service web --hold 5m";
   command->run = [=] { return run_rollout(*command, *arguments, *cell); };
 }
