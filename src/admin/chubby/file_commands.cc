@@ -86,7 +86,7 @@ void declare_put(CommandLine* command) {
           ->add_option("--generation", arguments->generation,
                        "write only if the file has this content generation (version), which `conclave stat` shows")
           ->value_name("GENERATION");
-  generation->excludes(fresh);
+  generation->excludes(fresh)->excludes(command->find("--directory"));
   auto* cell = add_file_arguments(command);
   command->example = "-p /app/greeting hello";
   command->run = [=] {

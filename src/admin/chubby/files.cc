@@ -45,6 +45,16 @@ void print_written(Run& run, const std::string& name, const Stat& stat) {
   run.finish(kCellDone);
 }
 
+// The root and the nodes of ZooKeeper clients can have children, although their stat does not call them directories.
+void expect_directory(Run& run, const std::string& name) {
+  with_open(run, name, {}, [&run, name](const Opened& opened) {
+    run.service().read_directory(opened.handle, [&run, name, stat = opened.stat](const Outcome<Directory>& listed) {
+      if (!listed) return run.fail(name, listed.error());
+      print_written(run, name, stat);
+    });
+  });
+}
+
 void put_now(Run& run, const std::shared_ptr<PutOptions>& put) {
   OpenOptions open{
       .mode = kWrite, .creation = Creation::if_missing, .directory = put->directory, .contents = put->contents};
@@ -53,7 +63,7 @@ void put_now(Run& run, const std::shared_ptr<PutOptions>& put) {
   with_open(run, put->name, std::move(open), [&run, put](const Opened& opened) {
     if (opened.created) return print_written(run, put->name, opened.stat);
     if (put->directory && opened.stat.directory) return print_written(run, put->name, opened.stat);
-    if (put->directory) return run.fail(put->name, CallError{CallCode::not_a_directory, "a file has this name"});
+    if (put->directory) return expect_directory(run, put->name);
     run.service().set_contents(opened.handle, put->contents, put->generation,
                                [&run, put](const Outcome<Stat>& written) {
                                  if (!written) return run.fail(put->name, written.error());
@@ -82,6 +92,7 @@ class Removal : public std::enable_shared_from_this<Removal> {
 
  private:
   void list() {
+    is_listed_ = true;
     run_.service().read_directory(handle_, [self = shared_from_this()](Outcome<Directory> directory) {
       if (!directory) return self->end(directory.error());
       self->below_ = std::move(*directory);
@@ -101,6 +112,9 @@ class Removal : public std::enable_shared_from_this<Removal> {
   }
   void remove() {
     run_.service().remove(handle_, [self = shared_from_this()](const Outcome<void>& removed) {
+      // A node of a ZooKeeper client can have children without being a directory.
+      const bool has_children = !removed && removed.error().code == CallCode::not_empty;
+      if (has_children && self->recursive_ && !self->is_listed_) return self->list();
       if (!removed) return self->end(removed.error());
       self->run_.service().close(self->handle_, nullptr);
       self->done_(self->name_, nullptr);
@@ -111,6 +125,7 @@ class Removal : public std::enable_shared_from_this<Removal> {
   Run& run_;
   std::string name_;
   bool recursive_;
+  bool is_listed_ = false;
   Done done_;
   HandleId handle_;
   Directory below_;

@@ -119,7 +119,9 @@ void declare_elect(CommandLine* command) {
   auto* arguments = command->make<HoldArguments>();
   auto* follow = command->make<bool>(false);
   std::string& name = arguments->lock.hold.names.emplace_back();
-  command->add_option("name", name, "the election's lock file; candidates create it if missing")
+  command
+      ->add_option("name", name,
+                   "the election's lock file; candidates create it if missing, and the primary overwrites it")
       ->required()
       ->value_name("NODE");
   add_hold_options(command, arguments);
