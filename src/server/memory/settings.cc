@@ -37,7 +37,7 @@ std::vector<settings::Setting> memory_section(MemorySettings& s) {
        "buffer limits are derived from `memory.bytes`.",
        0, kBytesMax},
       {"memory.tree_bytes_max", "", &s.tree_bytes_max, "bytes",
-       "Memory limit of the data tree (0 means about half of `memory.bytes` up to 4 GiB, and 70 % from 7 GiB on). "
+       "Memory limit of the data tree (0 means under half of `memory.bytes` up to 4 GiB, and 70 % from 7 GiB on). "
        "Above it, writes that add data are refused.",
        0, kBytesMax},
       {"memory.warning_percent", "", &s.warning_percent, "%",

@@ -9,7 +9,8 @@ namespace conclave::server {
 std::vector<settings::Setting> cell_section(CellSettings& s) {
   using namespace settings;
   return {
-      {"cell.name", "", &s.name, "", "Name of the cell. Replicas refuse peers of a cell with another name."},
+      {"cell.name", "", &s.name, "",
+       "Cell name. Unless `incarnation` is set, replicas refuse peers with another name."},
       {"cell.incarnation", "", &s.incarnation, "",
        "ID printed by the cell's last restore or recovery (16 hexadecimal digits); empty if the cell was never "
        "restored."},
@@ -22,7 +23,7 @@ std::vector<settings::Setting> replica_section(ReplicaSettings& s) {
   using enum Setting::ZooUnit;
   return {
       {"replica.id", "", &s.id, "",
-       "ID of this replica among the members. With zoo.cfg, the ID is read from the file `myid` in dataDir.", 0,
+       "ID of this replica among the members. With zoo.cfg, it defaults to the file `myid` in dataDir.", 0,
        std::numeric_limits<int64_t>::max()},
       {"replica.data_directory", "dataDir", &s.data_directory, "path",
        "Required directory for snapshots and, by default, the journal (the write-ahead log)."},
@@ -31,7 +32,7 @@ std::vector<settings::Setting> replica_section(ReplicaSettings& s) {
       {"replica.listen_on_all_addresses", "quorumListenOnAllIPs", &s.listen_on_all_addresses, "",
        "Listen for peers on every interface instead of on this replica's peer address only."},
       {"replica.ignore_zookeeper_data", "", &s.ignore_zookeeper_data, "",
-       "Start empty even if the directories hold data of Apache ZooKeeper, which is not read."},
+       "Start even if the directories hold data of Apache ZooKeeper, which is not read."},
       {"replica.core_files", "", &s.core_files, "",
        "Allow core files after a crash, and debuggers run by the same user. Core files and debuggers expose keys and "
        "passwords."},
@@ -39,7 +40,7 @@ std::vector<settings::Setting> replica_section(ReplicaSettings& s) {
        "syncLimit",
        &s.options.serving_grace,
        "ms (zoo.cfg: ticks)",
-       "How long client requests wait for a master before they fail with a lost connection.",
+       "Maximum time that requests wait for a master before failing with a lost connection.",
        1,
        kDay,
        {},
@@ -54,10 +55,10 @@ std::vector<settings::Setting> replica_section(ReplicaSettings& s) {
        {},
        ticks},
       {"replica.zone", "", &s.zone, "",
-       "Failure domain of this replica, such as a rack or an availability zone (empty means its host)."},
+       "This replica's failure domain, such as a rack or availability zone (if empty, health checks use its host)."},
       {"replica.rank", "", &s.options.rank, "",
-       "Priority for becoming master (0 is the lowest). The master transfers leadership to a voter that has a higher "
-       "rank and has caught up.",
+       "Priority for becoming master (0 is the lowest). The master transfers leadership to a healthy, caught-up voter "
+       "of higher rank, unless that would disable the lock service.",
        0, 1'000'000},
       {"replica.rank_wait_ms", "", &s.options.rank_wait, "ms",
        "How long a higher-ranked voter must stay caught up before it becomes master. The wait doubles, up to 128-fold, "
@@ -77,21 +78,19 @@ std::vector<settings::Setting> tree_section(ReplicaSettings& s) {
   replica::Options& options = s.options;
   state::EvaluatorSettings& evaluator = options.evaluator;
   return {
-      {"tree.enforce_quota", "enforceQuota", &evaluator.enforce_quota, "",
-       "Refuse writes above a hard quota instead of only logging them."},
+      {"tree.enforce_quota", "enforceQuota", &evaluator.enforce_quota, "", "Refuse writes above a hard quota."},
       {"tree.extended_types", "extendedTypesEnabled", &evaluator.extended_types, "",
        "Allow nodes with a time to live."},
-      {"tree.skip_acl", "skipACL", &evaluator.skip_acl, "", "Do not check access control lists of ZooKeeper clients."},
+      {"tree.skip_acl", "skipACL", &evaluator.skip_acl, "",
+       "Skip ACL checks for ZooKeeper clients, the console and some lock service writes."},
       {"tree.container_check_interval_ms", "znode.container.checkIntervalMs", &options.container_check_interval, "ms",
        "How often the master looks for empty container nodes and expired TTL nodes.", 1, kDay},
       {"tree.reaped_per_check_max", "znode.container.maxPerMinute", &options.reaped_per_check_max, "nodes",
        "Maximum number of empty container nodes and expired TTL nodes removed per check.", 1, kMany},
       {"tree.multi_ops_max", "", Number(&evaluator.multi_ops_max, evaluator.kNoLimit), "operations",
-       "Maximum number of operations in a `multi` request; with 0, only `clients.frame_bytes_max` applies.", 0, kMany},
+       "Maximum number of operations in a `multi` request (0 disables this limit).", 0, kMany},
       {"tree.path_bytes_max", "", Number(&evaluator.path_bytes_max, evaluator.kNoLimit), "bytes",
-       "Maximum length of a path; with 0, only `clients.frame_bytes_max` applies. A path component has at most 65,535 "
-       "bytes.",
-       0, kMany},
+       "Maximum length of a path (0 disables this limit). A path component has at most 65,535 bytes.", 0, kMany},
       {"tree.path_depth_max", "", &evaluator.path_depth_max, "names", "Maximum number of components in a path.", 4,
        32'768},
   };
@@ -114,8 +113,8 @@ std::vector<settings::Setting> storage_section(ReplicaSettings& s) {
        {},
        kibibytes},
       {"storage.snapshot_share_percent", "", &options.snapshot_share_percent, "%",
-       "Postpone a snapshot until the log has grown by at least this percentage of the state's size. Higher values "
-       "mean fewer snapshots and slower restarts.",
+       "Postpone a snapshot until the log has grown by at least this percentage of the state's size, disk space "
+       "permitting. Higher values mean fewer snapshots and slower restarts.",
        0, 10'000},
       {"storage.entries_kept_in_memory", "commitLogCount", &options.entries_kept_in_memory, "entries",
        "Log entries before a snapshot that stay in memory for lagging replicas, within `log_bytes_in_memory`.", 0,
@@ -133,7 +132,7 @@ std::vector<settings::Setting> storage_section(ReplicaSettings& s) {
        "preAllocSize",
        &options.journal_segment_bytes,
        "bytes (zoo.cfg: KiB)",
-       "Preallocated size of a full replica's journal files.",
+       "Preallocated journal file size (less on witnesses and small disks).",
        kMiB,
        4'096 * kMiB,
        {},
@@ -146,8 +145,8 @@ std::vector<settings::Setting> storage_section(ReplicaSettings& s) {
        "Log a warning if an fsync of the journal exceeds this duration.", 1, kDay},
       {"storage.stall_timeout_ms", "", &options.stall_timeout, "ms",
        "A replica counts as failed if a sync takes this long while a quorum of other voters is much faster. A master "
-       "then transfers the mastership. Without such a quorum, the limit is five times as long. 0 means five times "
-       "consensus.election_timeout_min_ms. The timeout is never less than a second.",
+       "then transfers the mastership. Without such a quorum, the limit grows up to fivefold. 0 means five times "
+       "consensus.election_timeout_min_ms. The minimum is one second.",
        0, kDay},
   };
 }
@@ -160,7 +159,7 @@ std::vector<settings::Setting> digests_section(ReplicaSettings& s) {
        "Compare state digests with other replicas, and scrub (re-read and verify) the state in memory. Snapshots are "
        "verified regardless of this setting."},
       {"digests.heal", "", &options.heal, "",
-       "A replica with a corrupt state stops serving and fetches another replica's state. If false, the replica only "
+       "A corrupt replica stops serving and fetches another replica's state (a sole voter exits). If false, it only "
        "reports the corruption."},
       {"digests.interval_ms", "", &options.interval, "ms", "How often replicas exchange state digests (checksums).", 10,
        60'000},
@@ -172,7 +171,7 @@ std::vector<settings::Setting> digests_section(ReplicaSettings& s) {
        "bytes.",
        64 << 10, 4'096 * kMiB},
       {"digests.patience_ms", "", &options.patience, "ms",
-       "How long a replica with corrupt state waits for a peer's copy before exiting.", 100, kDay},
+       "How long a replica whose scrub found corruption waits for a peer's copy before exiting.", 100, kDay},
       {"digests.heals_max", "", &options.heals_max, "times",
        "Maximum number of repairs of corrupt state per hour. A replica that needs another repair serves no "
        "clients until that hour has passed.",
@@ -218,16 +217,15 @@ std::vector<settings::Setting> consensus_section(ReplicaSettings& s) {
        1, 60'000},
       {"consensus.election_timeout_min_ms", "", &config.election_timeout_min, "ms",
        "Minimum time without a heartbeat before a replica starts an election. Both election timeouts grow with the "
-       "measured round-trip time, and on a busy machine by four times the longest recent delay, up to a second. Time "
-       "during which the replica was paused does not count towards the timeout. A master whose process exits is "
-       "replaced immediately.",
+       "measured round-trip time, and on a busy machine by four times the longest recent delay, up to a second. The "
+       "replica's own pauses do not count. A master whose process crashes is replaced when its lease expires.",
        10, 600'000},
       {"consensus.election_timeout_max_ms", "", &config.election_timeout_max, "ms",
        "Maximum election timeout. Replicas pick random timeouts between the minimum and the maximum.", 10, 600'000},
       {"consensus.slots_in_flight_max", "", &config.slots_in_flight_max, "positions",
        "Maximum number of log entries that are proposed but not yet committed.", 1, 1 << 20},
       {"consensus.bytes_in_flight_max", "", &config.bytes_in_flight_max, "bytes",
-       "Maximum total size of uncommitted proposals.", kMiB, 4'096 * kMiB},
+       "Size limit for all uncommitted proposals; one alone may exceed it.", kMiB, 4'096 * kMiB},
       {"consensus.message_bytes_max", "", &config.message_bytes_max, "bytes",
        "Size at which batches of log entries between replicas are split.", 64 << 10, 256 * kMiB},
   };
