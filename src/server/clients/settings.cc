@@ -16,15 +16,16 @@ std::vector<settings::Setting> clients_section(ClientsSettings& s) {
   frontend::zookeeper::Limits& limits = s.options.limits;
   return {
       {"clients.address", "clientPortAddress", &s.address, "host",
-       "Address to listen on for clients (empty means every interface)."},
-      {"clients.port", "clientPort", &s.port, "port", "Port to listen on for clients.", 1, 65'535},
+       "Listen address for clients (empty means this member's client address, or else every interface)."},
+      {"clients.port", "clientPort", &s.port, "port", "Client port, unless this member's client address has one.", 1,
+       65'535},
       {"clients.connections_per_address_max", "maxClientCnxns", &limits.connections_per_address_max, "connections",
-       "Maximum number of connections from one address (0 means no limit).", 0, kMany},
+       "Maximum number of ZooKeeper connections per address (0 means no limit).", 0, kMany},
       {"clients.connections_max", "maxCnxns", &limits.connections_max, "connections",
-       "Maximum number of connections in total (0 means no limit).", 0, kMany},
+       "Maximum number of ZooKeeper client connections (0 means no limit).", 0, kMany},
       {"clients.newcomers_max", "", &s.newcomers.in_all, "connections",
        "Maximum number of connections, including those to the lock service, that have not sent a request yet. Above "
-       "this limit, the oldest such connection is closed.",
+       "it, or half the open-file limit, the oldest is closed.",
        1, kMany},
       {"clients.newcomers_per_address_max", "", &s.newcomers.per_address, "connections",
        "Maximum number of connections from one address or IPv6 /64 network that have not sent a request yet.", 1,
@@ -41,7 +42,7 @@ std::vector<settings::Setting> clients_section(ClientsSettings& s) {
        "Timeout for receiving the rest of an incomplete request. Every 10 kB received restores up to one second of it.",
        1, kDay},
       {"clients.watches_per_connection_max", "", &limits.watches.watches_per_watcher_max, "watches",
-       "Maximum number of watches per connection. A connection that exceeds this limit is closed.", 1, kMany},
+       "Maximum number of watches per connection. Exceeding it closes the connection.", 1, kMany},
       {"clients.watch_bytes_max", "", &limits.watches.bytes_max, "bytes",
        "Memory limit for all watches. A watched node uses about 150 bytes plus its path, and each further watch uses "
        "50 bytes. A connection that exceeds the limit is closed.",
@@ -54,8 +55,8 @@ std::vector<settings::Setting> clients_section(ClientsSettings& s) {
        "and stalled connections are closed. The minimum is `unsent_bytes_max` plus twice `frame_bytes_max`.",
        kMiB, int64_t{1} << 40},
       {"clients.quota_error", "", &s.options.quota_error, "",
-       "Return ZooKeeper error -125 when a quota or limit is exceeded. If false, the server returns error -1, for "
-       "clients that do not recognize -125."},
+       "Return ZooKeeper error -125 when a quota is exceeded. If false, error -1 replaces every -125, for clients "
+       "that do not recognize it."},
       {"clients.four_letter_words", "4lw.commands.whitelist", &s.options.four_letter_words, "words",
        "Four-letter words to enable (`*` means all); `srvr` is always enabled."},
       {"clients.standalone", "standaloneEnabled", &s.options.standalone_enabled, "",
@@ -86,7 +87,7 @@ std::vector<settings::Setting> sessions_section(ClientsSettings& s, Duration& to
       {"sessions.local_upgrade", "localSessionsUpgradingEnabled", &s.options.local_sessions_upgrading_enabled, "",
        "A local session becomes global when it creates its first ephemeral node."},
       {"sessions.touch_interval_ms", "", &touch_interval, "ms",
-       "How often a replica reports to the master which of its sessions are alive.", 10, 60'000},
+       "How often a replica reports its live sessions to the master (capped at 100 ms).", 10, 60'000},
   };
 }
 

@@ -63,7 +63,7 @@ std::vector<settings::Setting> etcd_section(EtcdSettings& s, replica::Options& r
       {"etcd.progress_ms", "", &s.options.progress_interval, "ms",
        "Interval between progress notifications to idle watches that request them.", 100, kDay},
       {"etcd.request_timeout_ms", "", &s.options.request_timeout, "ms",
-       "Request timeout (`request timed out`); it excludes watches and lock waits.", 100, kDay},
+       "Request timeout (`request timed out`); it excludes watches, lock waits and sending long responses.", 100, kDay},
       {"etcd.token_ms", "", &s.options.token_lifetime, "ms", "Time after which an unused authentication token expires.",
        1'000, 3650 * kDay},
       {"etcd.request_bytes_max", "", &limits.request_sizes.write, "bytes",

@@ -16,11 +16,10 @@ std::vector<settings::Setting> http_section(HttpSettings& s) {
        "Serve health checks, metrics and admin commands over HTTP. If the HTTP port cannot be opened, the server logs "
        "the failure and runs without that port."},
       {"http.address", "admin.serverAddress", &s.address, "host",
-       "HTTP listen address (empty means every interface). Anyone who reaches this address can read metrics and admin "
-       "command output."},
+       "HTTP listen address (empty means every interface). Metrics and admin command output require no login."},
       {"http.port", "admin.serverPort", &s.port, "port", "HTTP port to listen on.", 1, 65'535},
       {"http.hosts", "", &s.hosts, "names",
-       "Host names by which browsers may open the console, in addition to `localhost` and IP addresses."},
+       "Host names allowed for the console without HTTPS, besides `localhost` and IP addresses."},
       {"http.tls_address", "", &s.tls_address, "host",
        "Listen address for `http.tls_port` (empty means every interface)."},
       {"http.tls_port", "", &s.tls_port, "port",

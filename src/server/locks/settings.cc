@@ -12,8 +12,7 @@ std::vector<settings::Setting> chubby_section(LocksSettings& s) {
        "Enable the lock service on this replica. The lock service is unavailable whenever it is disabled on the "
        "master."},
       {"chubby.address", "", &s.address, "host",
-       "Address to listen on for clients of the lock service (empty means the address in this replica's member entry, "
-       "or else every interface)."},
+       "Listen address of the lock service (empty means this member's `chubby` address, or else every interface)."},
       {"chubby.port", "", &s.port, "port",
        "Lock service port for members without a `chubby` address; with port 0 and no such addresses, the lock service "
        "is off. The port is combined with the host of each member's peer address.",
@@ -51,8 +50,8 @@ std::vector<settings::Setting> chubby_section(LocksSettings& s) {
       {"chubby.cached_per_session_max", "", &limits.cached_max, "nodes",
        "Maximum number of nodes that a session may cache.", 0, kMany},
       {"chubby.notices_per_session_max", "", &limits.notices_max, "notices",
-       "Maximum number of unacknowledged notifications per session. Events beyond this limit are dropped, and the "
-       "client is told to re-read its nodes.",
+       "Maximum number of unacknowledged notifications per session. Most further events are dropped, and the client "
+       "is told to re-read its nodes.",
        16, kMany},
       {"chubby.unsent_bytes_max", "", &limits.unsent_bytes_max, "bytes",
        "A client is disconnected when its unread data exceeds this size. A single response may exceed this limit.",

@@ -18,8 +18,8 @@ std::vector<settings::Setting> tls_section(TlsSettings& s) {
       {"tls.port", "secureClientPort", &s.port, "port", "Port to listen on for TLS clients (0 disables the port).", 0,
        65'535},
       {"tls.only", "", &s.only, "",
-       "Serve ZooKeeper clients only on `tls.port`, not on `clients.port`. In zoo.cfg, setting `secureClientPort` "
-       "without `clientPort` enables `tls.only`."},
+       "Serve ZooKeeper clients only on `tls.port`. In zoo.cfg, `secureClientPort` implies it unless `clientPort` or "
+       "this `server.N` line gives a client port."},
       {"tls.on_client_port", "client.portUnification", &s.on_client_port, "",
        "Accept both TLS and unencrypted connections on `clients.port`."},
       {"tls.lock_service",
@@ -51,29 +51,31 @@ std::vector<settings::Setting> tls_section(TlsSettings& s) {
        "ssl.clientAuth",
        &s.client_certificates,
        "",
-       "Client certificates are required (`need`), checked if presented (`want`), or not requested (`none`).",
+       "Client certificates are required (`need`), checked if presented (`want`), or not requested (`none`). The "
+       "console requests none.",
        0,
        0,
        {"none", "want", "need"}},
       {"tls.client_hosts", "ssl.clientHostnameVerification", &s.client_hosts, "",
-       "Require that a client certificate is valid for the address that the client connects from. The client's address "
-       "is not looked up in DNS."},
+       "Require that a client certificate is valid for the client's address, which is not looked up in DNS."},
       {"tls.versions", "ssl.enabledProtocols", &s.versions, "versions",
-       "TLS versions to offer. In zoo.cfg, `ssl.protocol` is used if `ssl.enabledProtocols` is not set."},
+       "TLS versions to offer to clients. In zoo.cfg, `ssl.protocol` is the fallback."},
       {"tls.ciphers", "ssl.ciphersuites", &s.ciphers, "ciphers",
-       "Allowed cipher suites, by IANA or OpenSSL name. A TLS version with none listed uses OpenSSL's default."},
+       "Allowed cipher suites, except for peers and the console, by IANA or OpenSSL name. A TLS version with none "
+       "listed uses OpenSSL's default."},
   };
 }
 
 std::vector<settings::Setting> peer_tls_section(PeerTlsSettings& s) {
   using namespace settings;
   return {
-      {"tls.peers", "sslQuorum", &s.connect, "", "Connect to other replicas over TLS, and accept only TLS from them."},
+      {"tls.peers", "sslQuorum", &s.connect, "",
+       "Connect to other replicas over TLS and, without `peers_plain_too`, accept only TLS."},
       {"tls.peers_plain_too", "portUnification", &s.plain_too, "",
        "Accept both TLS and unencrypted connections from other replicas, regardless of `peers`. Enable this setting "
        "while a running cell moves to TLS."},
       {"tls.peer_hosts", "ssl.quorum.hostnameVerification", &s.check_hosts, "",
-       "Require that a replica's certificate is valid for its host. If false, any valid certificate from "
+       "Require that a replica's certificate is valid for a member's host. If false, any valid certificate from "
        "`peer_authorities` is accepted."},
       {"tls.peer_certificate", "ssl.quorum.keyStore.location", &s.certificate, "path",
        "Certificate presented to other replicas; if empty, `certificate` is used with its key and password."},
