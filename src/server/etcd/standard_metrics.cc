@@ -85,7 +85,7 @@ std::vector<process::Metric> StandardEtcdMetrics::collect() const {
              "Equal to the total size, because the keyspace has no free pages");
   if (figures.quota_bytes) {
     list.gauge("etcd_server_quota_backend_bytes", *figures.quota_bytes,
-               "Size of the keyspace at which this replica raises the NOSPACE alarm");
+               "Keyspace size limit; overwritten values can raise the NOSPACE alarm earlier");
   }
   process::append_histogram({"etcd_disk_wal_fsync_duration_seconds", "Time to write and sync a journal batch"}, "",
                             replica_.sync_times(), &list.all);

@@ -64,7 +64,7 @@ void add_clients(const Figures& figures, List& list) {
   list.gauge("avg_latency", s.latencies.average_ms(), "Average request latency, in ms");
   list.gauge("min_latency", s.latencies.min_ms, "Minimum request latency, in ms");
   list.gauge("max_latency", s.latencies.max_ms, "Maximum request latency, in ms");
-  list.times("readlatency", figures.reads, "Latency of read requests, in ms");
+  list.times("readlatency", figures.reads, "Latency of reads, pings and syncs, in ms");
   list.times("updatelatency", figures.updates, "Latency of write requests, in ms");
   list.gauge("packets_received", s.received, "ZooKeeper requests received");
   list.gauge("packets_sent", s.sent, "Responses and watch events sent");
@@ -80,7 +80,7 @@ void add_clients(const Figures& figures, List& list) {
   list.counter("connection_revalidate_count", s.sessions_resumed, "Requests to resume a session");
   list.counter("revalidate_count", s.sessions_confirmed, "Session revalidations that this replica sent to the master");
   list.counter("connection_rejected", s.connections_rejected, "Connections refused by a limit");
-  list.counter("connection_drop_count", s.connections_dropped, "Connections closed because of an error or a limit");
+  list.counter("connection_drop_count", s.connections_dropped, "Connections dropped, for example after a timeout");
   list.gauge("conclave_watch_events_sent", s.watch_events, "Watch events sent");
 }
 
@@ -101,10 +101,10 @@ void add_leader(const replica::Status& replica, List& list) {
     (peer.voter ? followers : observers) += peer.synced;
   }
   list.gauge("learners", learners, "Replicas connected to the master");
-  list.gauge("synced_followers", followers, "Voting followers in sync with the master");
-  list.gauge("synced_observers", observers, "Observers in sync with the master");
+  list.gauge("synced_followers", followers, "Healthy, responsive voting followers, even if lagging");
+  list.gauge("synced_observers", observers, "Healthy, responsive observers, even if lagging");
   list.gauge("synced_non_voting_followers", 0, "Always 0, because non-voting members count as observers");
-  list.gauge("pending_syncs", replica.syncs_waiting, "Pending sync requests and linearizable reads");
+  list.gauge("pending_syncs", replica.syncs_waiting, "Pending batches of syncs and linearizable reads");
   list.gauge("leader_uptime", replica.leading.ms(), "Time since this replica became master, in ms");
   list.gauge("last_proposal_size", replica.proposals.last, "Bytes in the last proposal; -1 if none");
   list.gauge("min_proposal_size", replica.proposals.min, "Bytes in the smallest proposal; -1 if none");
@@ -118,13 +118,13 @@ void add_cell(const Figures& figures, List& list) {
                "Voting members of the cell");
   }
   if (figures.mode == ServerMode::leader) add_leader(replica, list);
-  list.counter("looking_count", replica.elections, "Elections in which this replica was a candidate");
+  list.counter("looking_count", replica.elections, "Times this replica became a candidate");
   list.counter("diff_count", replica.catch_ups.by_log, "Times a replica caught up from this master's log");
   list.counter("snap_count", replica.catch_ups.by_snapshot, "Times a replica caught up from this master's snapshot");
   list.counter("commit_count", figures.history.commits, "Transactions committed by this replica as the master");
   list.counter("stale_sessions_expired", figures.history.expired, "Sessions that this replica expired as the master");
   list.times("election_time", figures.history.elections,
-             "Duration of periods without a known master, excluding start-up, in ms");
+             "Time without a known master per election, excluding start-up, in ms");
   constexpr std::string_view kOutages = "Duration of this replica's outages, excluding start-up, in ms";
   list.summary("unavailable_time", "_sum", milliseconds(figures.history.outage), kOutages);
   list.summary("unavailable_time", "_count", figures.history.outages, kOutages);
@@ -191,7 +191,7 @@ void add_own(const Figures& figures, List& list) {
   list.gauge("conclave_applied", replica.applied.value, "Last log position applied");
   list.gauge("conclave_last", replica.last.value, "Last position in this replica's log");
   list.gauge("conclave_snapshot", replica.snapshot.value, "Log position of the newest snapshot");
-  list.gauge("conclave_damaged", replica.damaged, "Corrupt log entries being repaired from peers");
+  list.gauge("conclave_damaged", replica.damaged, "Log entries to refetch after corruption");
   list.gauge("conclave_lease_valid", replica.lease_valid, "1 if this replica holds the master's read lease");
   list.gauge("conclave_member_version", replica.member_version, "Version of the list of members");
   list.gauge("conclave_journal_bytes", replica.disk.journal_bytes, "Bytes of the journal on disk");

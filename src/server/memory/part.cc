@@ -140,7 +140,7 @@ std::vector<PartFigures> MemoryPart::figures() const {
   describe(&status);
   const TreeUse& data = status.memory;
   std::vector<PartFigures> all{
-      {.help = "Memory used by the tree", .figures = {{"tree_bytes", data.bytes}}},
+      {.help = "Memory used by the tree, including etcd keys", .figures = {{"tree_bytes", data.bytes}}},
       {.help = "Memory limit of the tree, or 0 if unknown", .figures = {{"tree_bytes_max", data.limit}}},
       {.help = "Memory used by overwritten values of etcd keys, which may take half of the tree's limit",
        .figures = {{"tree_overwritten_bytes", data.overwritten_bytes}}},
@@ -151,7 +151,7 @@ std::vector<PartFigures> MemoryPart::figures() const {
        .figures = {{"tree_never_fitted", status.never_fitted ? 1 : 0}},
        .in_mntr = false},
       {.kind = PartFigures::Kind::counter,
-       .help = "Writes that this replica refused as master because the tree had reached its memory limit",
+       .help = "Writes that this replica refused as master because of the tree's memory limit",
        .figures = {{"tree_full_refusals", refusals_->count("")}}},
       {.kind = PartFigures::Kind::counter,
        .help = "Memory defragmentation passes over stored data",
