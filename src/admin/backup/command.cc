@@ -102,6 +102,7 @@ void add_scheduled(CommandLine* backup) {
   add("--own-backup", options->own_backup);
   add("--state", options->state);
   add("--parent", options->parent);
+  command->example = "--help";
   command->run = [=] { return run_scheduled_round(*options); };
 }
 

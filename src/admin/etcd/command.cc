@@ -92,9 +92,8 @@ void add_store_options(CommandLine* command, StoreArguments* store, const std::s
   };
   command->add_option(store->option, store->urls, fmt::format("client URLs of {} (port 2379 if omitted)", what))
       ->value_name("URL,...");
-  Option* user = command->add_option(store->prefix + "user", store->user, "user to log in as; prompts for the password")
-                     ->value_name("NAME");
-  add_file("password-file", store->password_file, "file containing the user's password")->needs(user);
+  Option* user = command->add_option(store->prefix + "user", store->user, "user to log in as")->value_name("NAME");
+  add_file("password-file", store->password_file, "read the password from this file, not a prompt")->needs(user);
   Option* authorities =
       add_file("tls-ca", store->tls.authorities, "use TLS with these CA certificates instead of the system's");
   Option* certificate =
@@ -128,9 +127,8 @@ void declare_etcd(CommandLine* etcd) {
   command->add_option("--prefix", options.prefix, "import only keys with this prefix, and their leases")
       ->value_name("TEXT");
   command->add_flag("--no-users", options.without_users, "do not import users and roles");
-  command->add_flag("--replace", options.replace, "delete the cell's existing keys before importing");
-  command->add_flag("--dry-run", options.dry_run,
-                    "check the source cluster and the destination cell, but change nothing");
+  command->add_flag("--replace", options.replace, "first delete the cell's keys; all must match --prefix, if given");
+  command->add_flag("--dry-run", options.dry_run, "check the source and the cell, but change nothing");
   command->add_option("--timeout", options.patience, "how long to retry each request (default 30s)")
       ->unit(settings::kSeconds)
       ->range(1, 86'400);

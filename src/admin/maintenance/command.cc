@@ -48,7 +48,7 @@ int run(const MaintenanceArguments& arguments, const CellChange& change, const s
 void add_enable(CommandLine* repair) {
   const auto [command, arguments] = add_part(repair, "enable", "let the master repair the membership");
   add_time(command, "--replace-after", arguments->replace_after,
-           "replace a voter that has not answered for this long (initially 5m)");
+           "downtime after which a spare replaces a non-witness voter (initially 5m)");
   add_time(command, "--stable-for", arguments->stable_for,
            "time for which a replica must be healthy before it gets a vote (initially 10s)");
   command->run = [arguments] {

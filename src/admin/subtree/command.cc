@@ -58,7 +58,7 @@ void declare_import(CommandLine* in) {
   in->add_option("file", import_options->file, "file to read, or - for standard input");
   in->add_option("--under", import_options->under, "path of the parent node under which to import the nodes");
   in->add_flag("--delete", import_options->remove,
-               "delete subtree nodes missing from the file, except ephemeral nodes and their ancestors");
+               "delete subtree nodes missing from the file, except ephemeral nodes, system nodes and needed parents");
   in->add_flag("--dry-run", import_options->dry_run, "show what the import would change, but change nothing");
   in->add_flag("--yes", import_options->yes,
                "import despite warnings about mass deletions, missing ACL groups or spread (sharded) directories");

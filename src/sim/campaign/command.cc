@@ -113,9 +113,11 @@ void declare_sim(CommandLine* command) {
   command->add_option("--minutes", arguments->minutes, "run seeds for this much real time")->unit(settings::kMinutes);
   command->add_option("--replay", options.replay, "run the plan in this file")->value_name("FILE");
   command->add_flag("--plan", options.print_plan, "print the seed's fault plan and exit");
-  command->add_flag("--trace", options.trace, "print every simulated event and log line");
+  command->add_flag("--trace", options.trace, "print the run's trace");
   command->add_option("--page", options.page, "write an HTML page that shows the run's events")->value_name("FILE");
-  command->add_option("--safety", arguments->safety, "simulated time with faults (default 120s; groups 8s, spread 30s)")
+  command
+      ->add_option("--safety", arguments->safety,
+                   "simulated time with faults, for most seeds (default 120s; groups 8s, spread 30s)")
       ->value_name("DURATION");
   command
       ->add_option("--profile", arguments->profile,
@@ -131,16 +133,16 @@ void declare_sim(CommandLine* command) {
                  "standard", "gossip", "flows",   "groups",   "mirrors",  "spread", "rollouts",  "tenants",
                  "digests",  "keys",   "bulk",    "archives", "repair",   "health"})
       ->show_default();
-  command->add_option("--engine", arguments->engine, "consensus engine of the simulated cells")
+  command->add_option("--engine", arguments->engine, "consensus engine; --replay uses the plan's")
       ->choices(consensus::engine_names())
       ->show_default();
   command->add_option("--jobs,-j", options.jobs, "worker processes, if the profile uses them (default: one per core)")
       ->range(1, 256);
   command->add_option("--repeat", options.repeat_percent, "percent of the seeds to run twice and compare")
       ->range(0, 100);
-  command->add_option("--failures-max", options.failures_max, "stop after this many failed seeds")->show_default();
+  command->add_option("--failures-max", options.failures_max, "start no seed after this many failures")->show_default();
   command->add_flag("--no-shrink", arguments->no_shrink, "do not search for a smaller plan that fails in the same way");
-  command->add_option("--failures", options.failures_directory, "directory for the plans of failed seeds")
+  command->add_option("--failures", options.failures_directory, "directory for failed seeds' plans, if any")
       ->value_name("DIR")
       ->show_default();
   std::vector<std::string> checkers(sim::kCheckers.begin(), sim::kCheckers.end());

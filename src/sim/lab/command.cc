@@ -27,8 +27,7 @@ void declare_lab(CommandLine* command) {
       ->range(1, 3'600);
   command->add_option("--console", options.console, "URL of a cell's console to link to")->value_name("URL");
   command->add_flag("--list", arguments->list, "list the built-in runs and exit");
-  command->footer =
-      "Exit codes: 0 stopped by a signal; 1 cannot listen on the address; 2 bad arguments, or no such file.";
+  command->footer = "Exit codes: 0 stopped by SIGINT or SIGTERM; 1 cannot listen; 2 bad arguments, or no such file.";
   command->example = "--port 8090";
   command->run = [=] {
     if (arguments->options.opened == lab::kSimulateWord) return lab::simulate();

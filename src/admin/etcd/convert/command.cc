@@ -59,7 +59,7 @@ void declare_etcd_convert(CommandLine* command) {
       ->not_empty();
   command
       ->add_option("--data-directory", options->data_directory,
-                   "data directory of the replica (default /var/lib/conclave)")
+                   "data directory (default /var/lib/conclave; a host's second member adds -2, etc.)")
       ->value_name("DIR")
       ->not_empty();
   command->add_option("--ignore", options->ignored, "continue although these security or unknown settings are lost")
