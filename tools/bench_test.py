@@ -262,6 +262,10 @@ class Tables(unittest.TestCase):
         self.assertIn("write: only 0 of 3 rounds were quiet", sentences)
         self.assertIn("1 KiB writes", report.text())
 
+    def test_a_measure_without_our_own_run_is_no_verdict(self):
+        for one_round in ({}, {"zookeeper": run_of(10)}):
+            self.assertEqual(self.report({"create": [one_round] * 3}).verdict(), (2, ["create: no run of conclave counts"]))
+
     def test_without_zookeeper_nobody_knows(self):
         rounds = [{"conclave": run_of(10), "roofline": run_of(10)}] * 3
         report = self.report({"create": rounds}, systems=["conclave", "roofline"])

@@ -122,7 +122,8 @@ class Report:
             wanted = measure.rounds or self.settings.rounds
             if len(rounds) < wanted:
                 sentences.append(f"{name}: only {len(rounds)} of {wanted} rounds were quiet")
-            if not rounds:
+            if not any(rounds) or (self.ours in measure.systems and not any(self.ours in one for one in rounds)):
+                sentences.append(f"{name}: no run of {self.ours} counts")
                 code = 2
         if self.invalid or any(one.met is False for one in self.judged()):
             code = 1
