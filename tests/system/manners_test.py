@@ -126,6 +126,11 @@ def case_lost_output(cell: Cell) -> None:
             with open(target, "wb") as output:
                 done = subprocess.run([conclave_binary(), *words], stdout=output, stderr=subprocess.PIPE, check=False)
             expect(done.returncode in codes and (b"output" in done.stderr) == (codes == [1]), f"{target}: {done}")
+    for option in ("--json-file", "--ledger"):
+        for target, code in (("/dev/full", 2), ("/dev/null", 0)):
+            done = subprocess.run([conclave_binary(), "sim", "--seed", "1", "--safety", "1s", option, target],
+                                  capture_output=True, check=False)
+            expect(done.returncode == code, f"{target}: {done}")
 
 
 def case_status(cell: Cell) -> None:

@@ -70,9 +70,9 @@ class Campaign {
       for (const SeedReport& failed : failures_) shrink(failed);
     }
     if (!only_) fmt::print("{}", summary_.text(wall));
-    write_json(wall);
-    append_to_ledger(wall);
-    return exit_of(summary_);
+    const bool has_json = write_json(wall), has_ledger = append_to_ledger(wall);
+    const SimExit ending = exit_of(summary_);
+    return ending == SimExit::passed && !(has_json && has_ledger) ? SimExit::usage : ending;
   }
 
  private:
@@ -191,21 +191,23 @@ class Campaign {
     std::fflush(stdout);
   }
 
-  void write_json(double wall) {
-    if (options_.json.empty()) return;
+  bool write_json(double wall) {
+    if (options_.json.empty()) return true;
     std::ofstream file(options_.json);
     file << summary_.json(wall) << "\n";
-    if (!file) fmt::print(stderr, "conclave sim: cannot write {}\n", options_.json);
+    if (!file.flush()) fmt::print(stderr, "conclave sim: cannot write {}\n", options_.json);
+    return file.good();
   }
 
-  void append_to_ledger(double wall) {
-    if (options_.ledger.empty()) return;
+  bool append_to_ledger(double wall) {
+    if (options_.ledger.empty()) return true;
     std::ofstream file(options_.ledger, std::ios::app);
     file << fmt::format("| {} | {} | {} .. {} | {} | {:.1f} | {:.2f} | {} | {} | {} | {} |\n", date_today(),
                         options_.label, options_.first_seed, next_seed_ - 1, sim::to_text(options_.safety), wall / 3600,
                         summary_.simulated_hours(), summary_.total().operations, summary_.total().recoveries,
                         summary_.fault_kinds_struck(), summary_.failed());
-    if (!file) fmt::print(stderr, "conclave sim: cannot write {}\n", options_.ledger);
+    if (!file.flush()) fmt::print(stderr, "conclave sim: cannot write {}\n", options_.ledger);
+    return file.good();
   }
 
   static std::string date_today() {

@@ -107,7 +107,7 @@ void declare_sim(CommandLine* command) {
   SimOptions& options = arguments->options;
   options.label = CONCLAVE_VERSION;
   options.jobs = std::max(1u, std::thread::hardware_concurrency());
-  command->add_option("--seed", arguments->seed, "run one seed");
+  command->add_option("--seed", arguments->seed, "run one seed, or start there with --minutes");
   command->add_option("--seeds", arguments->seeds, "run these seeds; --minutes overrides LAST")
       ->value_name("FIRST..LAST");
   command->add_option("--minutes", arguments->minutes, "run seeds for this much real time")->unit(settings::kMinutes);
@@ -163,9 +163,9 @@ void declare_sim(CommandLine* command) {
   command->add_option("--ledger", options.ledger, "append a summary row to this file")->value_name("FILE");
   command->add_option("--label", options.label, "build name for the --ledger row, such as a commit")->show_default();
   command->footer =
-      "Exit codes: 0 all passed; 1 a checker found a violation; 2 bad arguments; 3 no progress after the faults; 4 two "
-      "runs of one seed differ; 5 a run crashed; 6 a run hung. docs/internals/testing.md explains how to investigate "
-      "failures.";
+      "Exit codes: 0 all passed; 1 a checker found a violation; 2 bad arguments or files; 3 no progress after the "
+      "faults; 4 two runs of one seed differ; 5 a run crashed; 6 a run hung. docs/internals/testing.md explains how to "
+      "investigate failures.";
   command->example = "--seeds 1..100 --engine raft";
   command->run = [=] { return run(*arguments, *command); };
 }

@@ -24,7 +24,8 @@ SimExit run_mirror_trials(const SimOptions& options) {
   const auto run = [&](uint64_t seed) {
     return sim::mirror::run_trial(seed, options.engine, options.safety, options.without);
   };
-  const SimExit ending = run_trials(options, "mirrors", run, [&](const sim::mirror::Trial& trial) {
+  const std::string profile = fmt::format("mirrors --engine {}", consensus::to_string(options.engine));
+  const SimExit ending = run_trials(options, profile, run, [&](const sim::mirror::Trial& trial) {
     sum.faults += trial.faults;
     sum.states += trial.states;
     sum.holds += trial.holds;
