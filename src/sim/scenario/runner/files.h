@@ -16,7 +16,7 @@ Result<std::vector<std::filesystem::path>> scenario_files(const std::filesystem:
 
 struct ScenarioResult {
   bool passed = false;
-  bool skipped = false;  // The script is for another engine.
+  bool skipped = false;  // The script specifies its own engine.
   bool rewritten = false;
   std::string message;  // why it failed: places and differences, or what is wrong with the file
 };
@@ -27,7 +27,7 @@ ScenarioResult run_scenario(const std::filesystem::path& file, bool rewrite);
 
 // Runs the file once for each of `seeds`, which are added to those of its cells, with this engine where it leaves that
 // open. What is printed may differ; it passes if nothing is found wrong and all that is waited for comes. A file that
-// has nothing to show with this engine passes.
+// has nothing to show with this engine is skipped.
 ScenarioResult run_under(const std::filesystem::path& file, const std::vector<int64_t>& seeds,
                          consensus::EngineKind engine);
 

@@ -29,7 +29,18 @@ std::string name_of(const fs::path& file) {
   return fs::relative(file, kScenarios).string();
 }
 
+std::vector<fs::path> files_open_to_raft() {
+  auto files = all_files();
+  std::erase_if(files, [](const fs::path& file) { return run_under(file, {}, consensus::EngineKind::raft).skipped; });
+  return files;
+}
+
+std::string case_name(const testing::TestParamInfo<fs::path>& file) {
+  return std::regex_replace(name_of(file.param), std::regex("[^A-Za-z0-9]"), "_");
+}
+
 class Scenario : public testing::TestWithParam<fs::path> {};
+class ScenarioOfAnyEngine : public Scenario {};
 
 TEST_P(Scenario, Holds) {
   const bool rewrite = std::getenv("CONCLAVE_REWRITE") != nullptr;
@@ -38,14 +49,13 @@ TEST_P(Scenario, Holds) {
 }
 
 // Where it leaves the engine open: what must never be is not there with Raft either, and what is waited for comes.
-TEST_P(Scenario, HoldsWithRaft) {
+TEST_P(ScenarioOfAnyEngine, HoldsWithRaft) {
   const ScenarioResult result = run_under(GetParam(), {0}, consensus::EngineKind::raft);
   EXPECT_TRUE(result.passed) << result.message;
 }
 
-INSTANTIATE_TEST_SUITE_P(Files, Scenario, testing::ValuesIn(all_files()), [](const auto& file) {
-  return std::regex_replace(name_of(file.param), std::regex("[^A-Za-z0-9]"), "_");
-});
+INSTANTIATE_TEST_SUITE_P(Files, Scenario, testing::ValuesIn(all_files()), case_name);
+INSTANTIATE_TEST_SUITE_P(Files, ScenarioOfAnyEngine, testing::ValuesIn(files_open_to_raft()), case_name);
 
 std::string read(const fs::path& file) {
   std::ifstream in(file, std::ios::binary);
