@@ -96,7 +96,7 @@ void declare_lock(CommandLine* command) {
   command->footer =
       std::string(
           "--timeout limits the time to acquire the lock (default: no limit). `conclave lock` waits up to 10 s "
-          "for the cell to answer.\n") +
+          "for a session.\n") +
       kHeldCodes;
   auto* cell = add_cell_arguments(command);
   cell->over_cells = true;

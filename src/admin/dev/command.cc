@@ -21,7 +21,7 @@ void declare_dev(CommandLine* command) {
       "also serve the etcd v3 API, at the base port plus 198 (plus 500 with more than 9 replicas), normally 2379");
   command->add_flag("--verbose,-v", options->verbose, "show every line of the replicas' logs");
   command->footer =
-      "Ctrl-C stops the cell. Exit codes: 0 stopped; 1 the cell could not start, or every replica has died.";
+      "Ctrl-C stops the cell. Exit codes: 0 stopped; 1 could not start, or every replica has died; 2 bad arguments.";
   command->example = "--replicas 5 --engine raft";
   command->run = [=] {
     if (base->given) options->base_port = *port;

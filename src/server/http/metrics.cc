@@ -106,9 +106,9 @@ void add_leader(const replica::Status& replica, List& list) {
   list.gauge("synced_non_voting_followers", 0, "Always 0, because non-voting members count as observers");
   list.gauge("pending_syncs", replica.syncs_waiting, "Pending batches of syncs and linearizable reads");
   list.gauge("leader_uptime", replica.leading.ms(), "Time since this replica became master, in ms");
-  list.gauge("last_proposal_size", replica.proposals.last, "Bytes in the last proposal; -1 if none");
-  list.gauge("min_proposal_size", replica.proposals.min, "Bytes in the smallest proposal; -1 if none");
-  list.gauge("max_proposal_size", replica.proposals.max, "Bytes in the largest proposal; -1 if none");
+  list.gauge("last_proposal_size", replica.proposals.last, "Bytes in the last transaction; -1 if none");
+  list.gauge("min_proposal_size", replica.proposals.min, "Bytes in the smallest transaction; -1 if none");
+  list.gauge("max_proposal_size", replica.proposals.max, "Bytes in the largest transaction; -1 if none");
 }
 
 void add_cell(const Figures& figures, List& list) {

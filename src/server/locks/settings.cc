@@ -42,8 +42,8 @@ std::vector<settings::Setting> chubby_section(LocksSettings& s) {
       {"chubby.connections_max", "", &limits.connections_max, "connections", "Maximum number of client connections.", 1,
        kMany},
       {"chubby.calls_per_session_max", "", &limits.calls_max, "calls",
-       "Maximum number of pending calls per session; more are deferred. Calls that wait for a lock do not count "
-       "towards this limit.",
+       "Maximum number of pending calls per session; more are deferred. Calls that wait for a lock do not count. The "
+       "default is lower with under 2 GiB of memory.",
        1, 65'536},
       {"chubby.handles_per_session_max", "", &limits.handles_max, "handles",
        "Maximum number of open handles per session.", 1, kMany},

@@ -11,7 +11,7 @@ std::vector<settings::Setting> registry_section(RegistrySettings& s) {
        "Make this replica a member of the service registry. If joining the registry fails, the server logs the error "
        "and keeps running."},
       {"registry.address", "", &s.address, "host",
-       "UDP address at which other registry members reach this replica (empty means the host of its peer address)."},
+       "Host at which other registry members reach this replica (empty means the host of its peer address)."},
       {"registry.port", "", &s.port, "port", "UDP port for registry gossip.", 1, 65'535},
       {"registry.join", "", &s.join, "addresses",
        "Addresses or DNS names of existing registry members to contact when joining (empty means none)."},

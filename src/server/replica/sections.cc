@@ -40,7 +40,7 @@ std::vector<settings::Setting> replica_section(ReplicaSettings& s) {
        "syncLimit",
        &s.options.serving_grace,
        "ms (zoo.cfg: ticks)",
-       "Maximum time that requests wait for a master before failing with a lost connection.",
+       "Maximum time that ZooKeeper requests wait for a master before failing with a lost connection.",
        1,
        kDay,
        {},

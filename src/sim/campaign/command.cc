@@ -133,7 +133,7 @@ void declare_sim(CommandLine* command) {
                  "standard", "gossip", "flows",   "groups",   "mirrors",  "spread", "rollouts",  "tenants",
                  "digests",  "keys",   "bulk",    "archives", "repair",   "health"})
       ->show_default();
-  command->add_option("--engine", arguments->engine, "consensus engine; --replay uses the plan's")
+  command->add_option("--engine", arguments->engine, "engine, if the profile takes one; --replay uses the plan's")
       ->choices(consensus::engine_names())
       ->show_default();
   command->add_option("--jobs,-j", options.jobs, "worker processes, if the profile uses them (default: one per core)")
