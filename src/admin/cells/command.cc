@@ -25,7 +25,7 @@ LocalArguments* add_local_arguments(CommandLine* command) {
   command
       ->add_option(
           "--config,-c", arguments->configurations,
-          fmt::format("a cell's configuration file, or a directory of such files; may be repeated (default: {})",
+          fmt::format("a cell's configuration file, or a directory of .toml files; may be repeated (default: {})",
                       kCellsDirectory))
       ->value_name("FILE|DIR");
   add_tls_options(command, &arguments->tls);

@@ -150,7 +150,7 @@ void declare_acl(CommandLine* command) {
                                     "name of the ACL whose members may change permissions (only for `acl set`)")
                        ->value_name("NAME");
   command->add_flag("--force,-f", arguments->force,
-                    "accept a missing or empty ACL, which denies access to everyone (only for `acl set`)");
+                    "accept a missing or empty ACL file, which grants no access (only for `acl set`)");
   auto* cell = add_file_arguments(command);
   command->example = "/app/config set --write operators";
   command->run = [=] {

@@ -19,9 +19,9 @@ constexpr char kHeldCodes[] =
     "The command gets CONCLAVE_LOCK (the lock's path), CONCLAVE_GENERATION and CONCLAVE_SEQUENCER (fencing tokens) and "
     "CONCLAVE_SERVERS in its environment. Common signals are forwarded to it. By default, its processes are paused "
     "before the lease can expire, and stopped (SIGTERM, then SIGKILL) when the lock is lost. Exit codes: that of the "
-    "command (128 plus the signal that ended it); 2 bad arguments; 123 the lock was not acquired; 124 the lock was "
-    "lost; 125 the request was refused, or the cell did not answer; 126 the command cannot be run; 127 the command was "
-    "not found.";
+    "command (128 plus the signal that ended it); 2 bad arguments; 123 `conclave lock` did not get the lock; 124 the "
+    "lock was lost; 125 the request was refused, or the cell did not answer; 126 the command cannot be run; 127 the "
+    "command was not found.";
 
 struct HoldArguments {
   LockOptions lock;
@@ -34,7 +34,8 @@ void add_hold_options(CommandLine* command, HoldArguments* arguments) {
   command->add_flag("--parents,-p", arguments->lock.parents, "create missing parent directories");
   command
       ->add_option("--ttl", arguments->ttl,
-                   "session lease: how long the lock outlives a failed holder (default: set by the cell, usually 12s)")
+                   "session lease: how long the lock outlives a failed holder (default: set by the cell, usually 12s; "
+                   "limited by chubby.lease_max_ms, usually 1m)")
       ->range(1'000, 600'000);
   command
       ->add_option("--lock-delay", arguments->lock.lock_delay_ms,
@@ -90,7 +91,7 @@ void declare_lock(CommandLine* command) {
   command
       ->add_option("--once-per", arguments->lock.once_per,
                    "skip the command and exit 0 if any machine started it in this period (10% tolerance), even if that "
-                   "run failed")
+                   "run failed (one lock only)")
       ->range(1'000, kOncePerMsMax)
       ->excludes(shared);
   command->footer =

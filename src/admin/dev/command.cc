@@ -19,7 +19,7 @@ void declare_dev(CommandLine* command) {
   command->add_flag(
       "--etcd", options->etcd,
       "also serve the etcd v3 API, at the base port plus 198 (plus 500 with more than 9 replicas), normally 2379");
-  command->add_flag("--verbose,-v", options->verbose, "show every line of the replicas' logs");
+  command->add_flag("--verbose,-v", options->verbose, "show the replicas' logs at debug level");
   command->footer =
       "Ctrl-C stops the cell. Exit codes: 0 stopped; 1 could not start, or every replica has died; 2 bad arguments.";
   command->example = "--replicas 5 --engine raft";

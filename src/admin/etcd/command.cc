@@ -129,7 +129,7 @@ void declare_etcd(CommandLine* etcd) {
   command->add_flag("--no-users", options.without_users, "do not import users and roles");
   command->add_flag("--replace", options.replace, "first delete the cell's keys; all must match --prefix, if given");
   command->add_flag("--dry-run", options.dry_run, "check the source and the cell, but change nothing");
-  command->add_option("--timeout", options.patience, "how long to retry each request (default 30s)")
+  command->add_option("--timeout", options.patience, "how long to retry a request once connected (default 30s)")
       ->unit(settings::kSeconds)
       ->range(1, 86'400);
   add_json_option(command);

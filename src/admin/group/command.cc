@@ -8,8 +8,8 @@ namespace conclave::cli {
 namespace {
 
 constexpr char kGroupCodes[] =
-    "Exit codes: 0 done; 1 the request was refused, or the group was not found; 2 bad arguments; 3 the cell did not "
-    "answer or refused the session.";
+    "Exit codes: 0 done; 1 the request was refused, or a group is missing or invalid; 2 bad arguments; 3 the cell did "
+    "not answer or refused the session.";
 
 }  // namespace
 

@@ -168,7 +168,7 @@ void add_forget(CommandLine* registry) {
 
 void declare_agent(CommandLine* command) {
   auto* arguments = command->make<AgentArguments>();
-  command->add_option("--name", arguments->name, "name of this machine in the registry (default: its host name)");
+  command->add_option("--name", arguments->name, "name of this machine in the registry (default: short host name)");
   command->add_option("--group", arguments->group, "gossip group to join (default \"default\")");
   command
       ->add_option("--listen", arguments->listen,

@@ -80,7 +80,7 @@ void declare_gateway(CommandLine* command) {
       ->value_name("HOST");
   add_process_options(command, &program.process);
   command->footer =
-      "See docs/develop/gateway.md. Exit codes: 0 stopped by a signal; 1 could not start; 2 bad arguments.";
+      "See docs/develop/gateway.md. Exit codes: 0 stopped by SIGINT or SIGTERM; 1 could not start; 2 bad arguments.";
   command->example = "--servers 10.0.0.1,10.0.0.2,10.0.0.3";
   command->run = [=] { return start_gateway(*arguments); };
 }
