@@ -80,9 +80,9 @@ void declare_rollout(CommandLine* command) {
   add("--stages", arguments->stages, "PERCENT,...",
       "approximate percentage of machines that run the new version at each stage; at 0 percent, the machines only "
       "download it");
-  add("--hold", arguments->hold, "DURATION", "how long each stage must pass health checks")->range(1, kMonthMs);
+  add("--hold", arguments->hold, "DURATION", "minimum duration of each stage")->range(1, kMonthMs);
   Option* const service = add("--service", options.service, "NAME",
-                              "name of the registered service whose failing health checks trigger a rollback");
+                              "registered service to watch; worse health on upgraded machines triggers a rollback");
   command->add_flag("--unwatched", options.unwatched, "advance the roll-out without health checks")
       ->needs(version)
       ->excludes(service);

@@ -63,7 +63,8 @@ void declare_status(CommandLine* command) {
   add_tls_options(command, &arguments->tls);
   add_json_option(command, &arguments->json);
   command->footer =
-      "Exit codes: 0 available; 1 no single master, no quorum, or no given replica works; 2 bad arguments.";
+      "Exit codes: 0 available; 1 no single master, no quorum, replicas of different cells, or no given replica "
+      "works; 2 bad arguments.";
   command->example = "--servers 10.0.0.1";
   command->run = [=] { return run(*arguments); };
 }

@@ -138,7 +138,7 @@ void declare_server(CommandLine* command) {
   command->footer =
       "--json applies to --settings and --check. Exit codes: 0 stopped by SIGINT or SIGTERM; 1 could not start; 2 "
       "invalid configuration; 3 disk failure; 4 the in-memory state is corrupt (a restart rebuilds it); 5 the data "
-      "directory is superseded, outdated or from another cell. SIGHUP reopens the log file.";
+      "directory is superseded, outdated or from another cell of the same name. SIGHUP reopens the log file.";
   command->example = "--config /etc/conclave/conclave.toml";
   command->run = [=] { return run(*arguments); };
 }

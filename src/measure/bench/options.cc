@@ -231,7 +231,7 @@ workload
       fill           create --nodes N nodes (default 100000); measures rate and memory per node
       failover       writers reconnect when their server fails; measures the outage
   --size BYTES       data size of each node (default 1024)
-  --keys N           nodes written and read (default 1000, at least one per connection)
+  --keys N           write, read, mixed: number of nodes (default 1000, at least one per connection)
   --base /NAME       parent of the nodes (default /bench); not deleted afterwards
   --seed N           random seed for the key order (default 1)
 
@@ -250,7 +250,7 @@ failover
   --request-timeout MS   time without a reply before a client reconnects (default 500)
   --at S --signal KILL|STOP|TERM --victim PID
                      send the signal S seconds into the measurement, and measure until a write succeeds,
-                     even beyond --seconds; the process is not restarted or resumed
+                     up to 30 s beyond --seconds; the process is not restarted or resumed
 
 TLS, also set by CONCLAVE_TLS_CA, CONCLAVE_TLS_CERT and CONCLAVE_TLS_KEY
   --tls-ca FILE      use TLS, and verify servers with these CA certificates

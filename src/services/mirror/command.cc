@@ -77,7 +77,7 @@ void declare_mirror(CommandLine* command) {
   command->footer =
       "--servers, --auth, --tls-ca and --client-* apply to the target cell. See docs/addons/mirrors.md. Exit codes: 0 "
       "done, or all mirrors are replicating; 1 a mirror is not replicating, or the command failed; 2 bad "
-      "arguments, or a cell rejected the arguments; 3 the target cell did not answer.";
+      "arguments, or a cell rejected the arguments; 3 `status` or `accept` got no answer.";
   auto* arguments = command->make<MirrorArguments>();
   mirror::Options& options = arguments->options;
   add_source_options(command, &arguments->source);

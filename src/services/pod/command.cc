@@ -159,7 +159,7 @@ void add_run(CommandLine* pod) {
   // A pod both serves and connects with its certificate, so these are not only a client's.
   for (Option* option : {command->find("--client-cert"), command->find("--client-key")})
     option->names = std::exchange(option->aliases, {});
-  command->footer = "Exit codes: those of conclave server.";
+  command->footer = "Exit codes: those of conclave server, or 128 plus the signal that killed it.";
   command->example = "--hosts 'cell-{}.cell' --replicas 3 --password-file secret";
   command->run = [=] {
     auto run = read_run(*a);
@@ -191,7 +191,7 @@ void declare_pod(CommandLine* pod) {
   add_run(pod);
   add_probe(pod, "ready", "readiness probe: check that the replica is a member, has caught up and serves clients",
             Probe::ready);
-  add_probe(pod, "alive", "liveness probe: check that the server works", Probe::alive);
+  add_probe(pod, "alive", "liveness probe: check that the server responds", Probe::alive);
 
   CommandLine* command =
       pod->add_subcommand("take-over", "replace a ZooKeeper server deployed by Bitnami's Helm chart");

@@ -68,7 +68,7 @@ void add_recover(CommandLine* txn, TxnArguments* arguments) {
                    "how long to wait for running transactions and slow databases (default 30s; ignored with --every)")
       ->unit(settings::kMilliseconds)
       ->range(0, 86'400'000);
-  command->add_option("--keep", arguments->keep_s, "how long to keep records of finished commits (default 1h)")
+  command->add_option("--keep", arguments->keep_s, "how long to keep records of recovered commits (default 1h)")
       ->unit(settings::kSeconds)
       ->range(0, 31'536'000);
   add_process_options(command, &arguments->recover.process);

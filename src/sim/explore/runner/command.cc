@@ -125,7 +125,7 @@ void declare_explore(CommandLine* command) {
   command->add_option("--resends", options.bounds.resends, "maximum number of retransmission timeouts")
       ->range(0, static_cast<int>(sim::explore::kResendsMax))
       ->show_default();
-  bound("crashes", options.bounds.crashes, "maximum number of crashes, each tried with every partial write");
+  bound("crashes", options.bounds.crashes, "maximum number of crashes, each tried with every prefix of pending writes");
   bound("proposals", options.bounds.proposals, "maximum number of proposed values");
   bound("reads", options.bounds.reads, "maximum number of read barriers");
   bound("transfers", options.bounds.transfers, "maximum number of mastership transfers");
