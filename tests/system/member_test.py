@@ -363,13 +363,22 @@ def leader_leaves(cell, c):
     expect(c.shell("set", "/member", "by the others")[0] == 0, "a write by the others")
 
 
+def local_sessions(cell, c):
+    """The commands work in local sessions, with the same permissions."""
+    code, _, errors = c.run("remove", 3, auth=None)
+    expect(code == 1 and sorted(c.members()) == [*FOUNDERS], f"a removal without a login: {code} {errors}")
+    add_and_remove(cell, c)
+    leader_leaves(cell, c)
+
+
 CASES = {"shown": shown, "refusals": refusals, "disabled": disabled, "add_and_remove": add_and_remove, "observer": observer,
          "replaced": replaced, "lost_disk": lost_disk, "meanwhile": meanwhile, "lost_answer": lost_answer,
-         "late_answer": late_answer, "leader_leaves": leader_leaves, "shell": shell}
+         "late_answer": late_answer, "leader_leaves": leader_leaves, "shell": shell, "local_sessions": local_sessions}
+SETTINGS = {"disabled": {"reconfigEnabled": "false"}, "local_sessions": {"localSessionsEnabled": "true"}}
 
 
 def among_founders(kind, options, name):
-    with kind(**options, settings={"reconfigEnabled": "false"} if name == "disabled" else {}) as cell:
+    with kind(**options, settings=SETTINGS.get(name, {})) as cell:
         cell.start(*FOUNDERS)
         cell.wait_serving(*FOUNDERS)
         commands = Commands(cell)

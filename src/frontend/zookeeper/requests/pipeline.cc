@@ -192,13 +192,8 @@ void Pipeline::submit_write(const wire::RequestHeader& header, Write* write, Byt
   pending.bytes += identity_bytes_;
   pending.ops = std::move(write->ops);
   if (header.op == OpCode::check) pending.body = Bytes(body);
-  state::Request request{
-      .session = client_->session, .identities = client_->identities, .body = std::move(write->body)};
-  if (client_->local) {
-    request.session = SessionId();
-    name_local_session(client_->session, &request.identities);
-  }
-  submit(std::move(pending), std::move(request));
+  submit(std::move(pending),
+         {.session = client_->session, .identities = client_->identities, .body = std::move(write->body)});
 }
 
 // A local session is not in the log: its writes carry no session. So they may own no ephemeral node, unless the session
@@ -279,6 +274,10 @@ uint64_t Pipeline::expect(PendingRequest&& pending) {
 }
 
 void Pipeline::submit(PendingRequest&& pending, state::Request request) {
+  if (client_->local) {
+    request.session = SessionId();
+    name_local_session(client_->session, &request.identities);
+  }
   if (pending_.has_sync()) {
     pending.held = std::make_unique<state::Request>(std::move(request));
     expect(std::move(pending));

@@ -26,8 +26,7 @@ void Pipeline::start_reconfig(const wire::RequestHeader& header, BytesView body,
                 {{"reason", request.error().reason}, {"left_out", *left_out}});
     }
   }
-  const ErrorCode refused = !request ? request.error().code : client_->local ? ErrorCode::no_auth : ErrorCode::ok;
-  if (refused != ErrorCode::ok) return answer_or_queue(header, first_fault(refused, body), {}, received);
+  if (!request) return answer_or_queue(header, first_fault(request.error().code, body), {}, received);
   PendingRequest pending = pending_of(header, body, received);
   pending.ready = false;
   pending.body = Bytes(body);
@@ -46,11 +45,8 @@ void Pipeline::start_cell_change(const wire::RequestHeader& header, BytesView bo
   }
   PendingRequest pending = pending_of(header, body, received);
   pending.ready = false;
-  state::Request request{.session = client_->local ? SessionId() : client_->session,
-                         .identities = client_->identities,
-                         .body = state::CellRequest{Bytes(encoded)}};
-  if (client_->local) name_local_session(client_->session, &request.identities);
-  submit(std::move(pending), std::move(request));
+  submit(std::move(pending),
+         {.session = client_->session, .identities = client_->identities, .body = state::CellRequest{Bytes(encoded)}});
 }
 
 // ZooKeeper looks at the version first, and at the rights last.
