@@ -90,12 +90,12 @@ void CellFile::open() {
 
 // The directory first; whoever makes the file has written the first view.
 void CellFile::create() {
-  const auto make = [this](const chubby::Outcome<chubby::Opened>& directory) {
+  const auto make = [this, contents = to_text(*proposal_)](const chubby::Outcome<chubby::Opened>& directory) {
     if (!directory) return on_failure(directory.error());
     service_.close(directory->handle, nullptr);
     chubby::OpenOptions options = this->options();
     options.creation = chubby::Creation::if_missing;
-    options.contents = to_text(*proposal_);
+    options.contents = contents;
     service_.open(path_, std::move(options), alive_.guard([this](const chubby::Outcome<chubby::Opened>& opened) {
       if (!opened) return on_failure(opened.error());
       handle_ = opened->handle;
