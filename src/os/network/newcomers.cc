@@ -6,11 +6,6 @@
 #include "env/subscriber.h"
 
 namespace conclave::os {
-namespace {
-
-constexpr Duration kLogPause = Duration::seconds(1);
-
-}  // namespace
 
 uint64_t Newcomers::enter(const std::string& host, Newcomer* newcomer) {
   std::string subscriber = env::subscriber_of(host);
@@ -39,18 +34,14 @@ void Newcomers::send_away(uint64_t number, size_t max) {
   leave(number);
   ++sent_away_;
   oldest.newcomer->make_room();
-  const Instant now = clock_.now();
-  if (logged_ && now - *logged_ < kLogPause) {
-    ++left_out_;
-    return;
-  }
-  logged_ = now;
+  const auto left_out = log_limit_.admit(clock_.now());
+  if (!left_out) return;
   log::warning("os", "too many new connections have not sent a request yet: closed the oldest of them",
                {{"to", what_},
                 {"address", oldest.subscriber},
                 {"max", max},
                 {"from", max == limits_.per_address ? "one address" : "all addresses"},
-                {"left_out", std::exchange(left_out_, 0)}});
+                {"left_out", *left_out}});
 }
 
 void NewcomerEntry::enter(std::shared_ptr<Newcomers> newcomers, const std::string& host, Newcomer* newcomer) {

@@ -6,12 +6,12 @@
 #include <cstdint>
 #include <map>
 #include <memory>
-#include <optional>
 #include <set>
 #include <string>
 #include <unordered_map>
 
 #include "base/result.h"
+#include "base/work/log_limit.h"
 #include "os/clock.h"
 
 namespace conclave::os {
@@ -58,8 +58,7 @@ class Newcomers {
   uint64_t last_ = 0;
   uint64_t sent_away_ = 0;
   Clock clock_;
-  std::optional<Instant> logged_;
-  uint64_t left_out_ = 0;  // since then
+  log::Limit log_limit_;
 };
 
 // The place of one connection among the newcomers, until leave() or its destruction.
