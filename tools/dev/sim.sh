@@ -18,6 +18,7 @@ keys          paxos,raft,zab  1..3   -         1..8      20s     15     etcd v3 
 bulk          paxos,raft,zab  -      1..2      1..4      8s      15     etcd v3 API: answers N
 proxies       paxos           -      1..4      1..16     60s     12     files judged N
 tenants       paxos           -      1..4      1..16     30s     12     linear checker N
+busy          paxos,raft,zab  -      -         1..12     30s     12     linear checker N
 meetings      paxos,raft      -      1..8      1..30     30s     12     linear checker N
 disasters     paxos,raft      -      1..5      1..20     40s     12     linear checker N
 transactions  paxos           -      1..5      1..20     20s     12     begun N, committed N
