@@ -196,7 +196,7 @@ namespace conclave::plant {
   X(turns_given_twice, "", "security/tenants/pace.cc", "a turn is counted from now, whatever turns were given ahead",  \
     "tenants")                                                                                                         \
   X(missed_event_not_told, "B49", "frontend/zookeeper/requests/set_watches.cc",                                        \
-    "a change made while the client was between replicas is not told", "watches")                                      \
+    "a data watch misses a change that was made while the client was disconnected", "watches")                         \
   X(watches_not_set_again, "B49", "client/zookeeper/client.cc",                                                        \
     "the client does not tell the next replica of its watches", "watches")                                             \
   X(call_done_again, "", "state/service/evaluate/evaluator.cc", "a numbered call is done as often as it is sent (S6)", \
@@ -226,7 +226,7 @@ namespace conclave::plant {
   X(old_answer_taken, "", "security/sasl/digest_md5.cc",                                                               \
     "an answer to the challenge of another login is taken, which somebody may have overheard", "unit tests alone")     \
   X(client_is_replica, "", "security/tls/replica_check.cc",                                                            \
-    "whoever has a certificate of the authority is taken for a replica", "unit tests alone")                           \
+    "a peer certificate is accepted although it names no replica's host", "unit tests alone")                          \
   X(guesses_without_end, "", "security/login/password_checks.cc", "passwords may be guessed as often as one likes",    \
     "unit tests alone")                                                                                                \
   X(subtree_by_letters, "", "security/audit/filter.cc", "the record of /app has what is done to /apple, too",          \
@@ -256,7 +256,7 @@ namespace conclave::plant {
   X(unverified_content_used, "", "client/rollout/core/follower.cc",                                                    \
     "a content is used as soon as its files exist (R1)", "verified")                                                   \
   X(content_in_use_removed, "", "client/rollout/core/follower.cc",                                                     \
-    "the content in use goes before the next one is there (R2)", "whole")                                              \
+    "the cleanup does not protect the content that is currently linked (R2)", "whole")                                 \
   X(stage_drawn_anew, "", "client/rollout/core/target.cc",                                                             \
     "each stage draws its machines anew, so some go back and forth (T1)", "staged")                                    \
   X(dead_machine_forgotten, "", "client/rollout/core/fleet.cc",                                                        \

@@ -26,7 +26,7 @@ struct Topology {
 
 const std::vector<Topology>& topologies();
 
-// How long a partition lasts: 25 of the longest election timeouts.
+// How long a partition lasts: many election timeouts.
 inline constexpr Duration kPartition = Duration::seconds(10);
 
 struct PartitionOutcome {

@@ -48,7 +48,7 @@ struct RequestSizes {
   size_t json() const { return 2 * protobuf(); }
 };
 
-// Refusals of the front end. After timed_out a write may have been done or not; after all others it was not.
+// Refusals of the front end. After timed_out or stopped, a write may have been applied; after the others it was not.
 enum class Trouble : uint8_t {
   no_leader,
   not_leader,
