@@ -20,7 +20,7 @@ std::vector<settings::Setting> audit_section(AuditSettings& s) {
       {"audit.format", "", &s.format, "", "Audit log format; JSON has more details.", 0, 0, {"text", "json"}},
       {"audit.operations", "", &s.operations, "operations",
        "Operations to audit (empty means all except reads; `*` includes reads)."},
-      {"audit.subtrees", "", &s.subtrees, "paths", "Subtrees to audit (empty means the whole tree)."},
+      {"audit.subtrees", "", &s.subtrees, "paths", "Subtrees to audit node and key operations in (empty means all)."},
       {"audit.queue_bytes_max", "", &s.queue_bytes_max, "bytes",
        "Maximum size of the audit record queue. Records that overflow the queue are dropped and counted.", kMiB,
        4'096 * kMiB},

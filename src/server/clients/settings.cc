@@ -17,14 +17,14 @@ std::vector<settings::Setting> clients_section(ClientsSettings& s) {
   return {
       {"clients.address", "clientPortAddress", &s.address, "host",
        "Listen address for clients (empty means this member's client address, or else every interface)."},
-      {"clients.port", "clientPort", &s.port, "port", "Client port, unless this member's client address has one.", 1,
-       65'535},
+      {"clients.port", "clientPort", &s.port, "port",
+       "Client port. If set, it must match this member's client address.", 1, 65'535},
       {"clients.connections_per_address_max", "maxClientCnxns", &limits.connections_per_address_max, "connections",
        "Maximum number of ZooKeeper connections per address (0 means no limit).", 0, kMany},
       {"clients.connections_max", "maxCnxns", &limits.connections_max, "connections",
-       "Maximum number of ZooKeeper client connections (0 means no limit).", 0, kMany},
+       "Maximum number of ZooKeeper connections (0 means no limit); 32 more are reserved for operators.", 0, kMany},
       {"clients.newcomers_max", "", &s.newcomers.in_all, "connections",
-       "Maximum number of connections, including those to the lock service, that have not sent a request yet. Above "
+       "Maximum number of client connections, of all APIs, that have not sent a request yet. Above "
        "it, or half the open-file limit, the oldest is closed.",
        1, kMany},
       {"clients.newcomers_per_address_max", "", &s.newcomers.per_address, "connections",
@@ -76,7 +76,7 @@ std::vector<settings::Setting> sessions_section(ClientsSettings& s, Duration& to
   using namespace settings;
   return {
       {"sessions.tick_ms", "tickTime", &s.options.tick_time_ms, "ms",
-       "Length of a tick, the unit of the default session timeouts and of some zoo.cfg values.", 1, kDay},
+       "Unit of the default session timeouts and of some zoo.cfg values. The zoo.cfg default is 3000.", 1, kDay},
       {"sessions.timeout_min_ms", "minSessionTimeout", &s.options.session_timeout_min_ms, "ms",
        "Minimum session timeout; 0 (-1 in zoo.cfg) means twice `tick_ms`.", 0, kMany},
       {"sessions.timeout_max_ms", "maxSessionTimeout", &s.options.session_timeout_max_ms, "ms",

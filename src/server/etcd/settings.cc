@@ -39,7 +39,7 @@ std::vector<settings::Setting> etcd_section(EtcdSettings& s, replica::Options& r
       {"etcd.url", "", &s.options.url, "URL",
        "Client URL to advertise in the member list; if empty, the URL is built from `port` and either `address` or "
        "this member's host. If you run `conclave etcd grpc`, advertise that program's URL."},
-      {"etcd.tls", "", &s.tls, "", "Accept only TLS connections, using the certificate in section `tls`."},
+      {"etcd.tls", "", &s.tls, "", "Accept only TLS connections, with the client settings of section `tls`."},
       {"etcd.certificate_users", "", &s.options.certificate_users, "",
        "Log a client without a token in as the etcd user that the common name (CN) of its certificate names. This does "
        "not apply to clients of `conclave etcd grpc` or of a proxy that sends a PROXY protocol header."},
@@ -49,8 +49,8 @@ std::vector<settings::Setting> etcd_section(EtcdSettings& s, replica::Options& r
       {"etcd.history_ms", "", &history.age_max, "ms",
        "Age at which the master compacts old versions of keys (0 means compaction by size only).", 0, 3650 * kDay},
       {"etcd.history_bytes", "", &history.bytes_max, "bytes",
-       "Memory use of old key versions above which the master compacts the oldest ones. The default is 1/8 of "
-       "`memory.bytes`, or 256 MiB if that is unknown.",
+       "Size of old key versions above which the master compacts them, at most 1/4 of the tree's limit. The default "
+       "is 1/8 of `memory.bytes`, if known.",
        0, kBytesMax},
       {"etcd.history_min_ms", "", &history.age_min, "ms",
        "Minimum age of key versions before automatic compaction. If overwritten values use half of "

@@ -76,8 +76,8 @@ void add_clients(const Figures& figures, List& list) {
   list.gauge("max_client_response_size", s.responses.max, "Bytes in the largest response; -1 if none");
   list.counter("bytes_received_count", s.received_bytes, "Bytes from ZooKeeper clients");
   list.counter("response_bytes", s.sent_bytes, "Bytes to ZooKeeper clients");
-  list.counter("connection_request_count", s.connect_requests, "Requests to create or resume a session");
-  list.counter("connection_revalidate_count", s.sessions_resumed, "Requests to resume a session");
+  list.counter("connection_request_count", s.connect_requests, "Admitted ZooKeeper connect requests");
+  list.counter("connection_revalidate_count", s.sessions_resumed, "Admitted reconnect requests");
   list.counter("revalidate_count", s.sessions_confirmed, "Session revalidations that this replica sent to the master");
   list.counter("connection_rejected", s.connections_rejected, "Connections refused by a limit");
   list.counter("connection_drop_count", s.connections_dropped, "Connections dropped, for example after a timeout");
@@ -115,7 +115,7 @@ void add_cell(const Figures& figures, List& list) {
   const replica::Status& replica = figures.replica;
   if (in_ensemble(figures.mode)) {
     list.gauge("quorum_size", std::ranges::count_if(replica.peers, &replica::PeerStatus::voter),
-               "Voting members of the cell");
+               "Voters; absent if standalone");
   }
   if (figures.mode == ServerMode::leader) add_leader(replica, list);
   list.counter("looking_count", replica.elections, "Times this replica became a candidate");

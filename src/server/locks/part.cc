@@ -37,7 +37,7 @@ std::vector<PartFigures> LocksPart::figures() const {
   if (server_ == nullptr) return {};
   const frontend::chubby::ServerFigures figures = server_->figures();
   return {
-      {.help = "Open connections to the lock service", .figures = {{"lock_connections", figures.connections}}},
+      {.help = "Open connections, direct or proxied", .figures = {{"lock_connections", figures.connections}}},
       {.help = "Lock service connections without TLS",
        .figures = {{"lock_plain_connections", figures.plain_connections}}},
       {.help = "Lock service sessions", .figures = {{"lock_sessions", figures.master.sessions}}},

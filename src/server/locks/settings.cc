@@ -39,8 +39,8 @@ std::vector<settings::Setting> chubby_section(LocksSettings& s) {
        "means none). A trusted proxy can act as any client."},
       {"chubby.hello_timeout_ms", "", &limits.hello_timeout, "ms", "Timeout for the handshake of a new connection.", 1,
        kDay},
-      {"chubby.connections_max", "", &limits.connections_max, "connections", "Maximum number of client connections.", 1,
-       kMany},
+      {"chubby.connections_max", "", &limits.connections_max, "connections", "Connection limit; proxied clients count.",
+       1, kMany},
       {"chubby.calls_per_session_max", "", &limits.calls_max, "calls",
        "Maximum number of pending calls per session; more are deferred. Calls that wait for a lock do not count. The "
        "default is lower with under 2 GiB of memory.",

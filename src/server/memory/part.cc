@@ -141,7 +141,7 @@ std::vector<PartFigures> MemoryPart::figures() const {
   const TreeUse& data = status.memory;
   std::vector<PartFigures> all{
       {.help = "Memory used by the tree, including etcd keys", .figures = {{"tree_bytes", data.bytes}}},
-      {.help = "Memory limit of the tree, or 0 if unknown", .figures = {{"tree_bytes_max", data.limit}}},
+      {.help = "Nominal tree memory limit; 0 if unknown", .figures = {{"tree_bytes_max", data.limit}}},
       {.help = "Memory used by overwritten values of etcd keys, which may take half of the tree's limit",
        .figures = {{"tree_overwritten_bytes", data.overwritten_bytes}}},
       {.help = "1 if this replica has refused a write in the last minute because of the tree's memory limit",

@@ -14,7 +14,7 @@ std::vector<settings::Setting> cell_section(CellSettings& s) {
       {"cell.incarnation", "", &s.incarnation, "",
        "ID printed by the cell's last restore or recovery (16 hexadecimal digits); empty if the cell was never "
        "restored."},
-      {"cell.reconfig", "reconfigEnabled", &s.reconfig, "", "Allow clients to change the membership."},
+      {"cell.reconfig", "reconfigEnabled", &s.reconfig, "", "Allow membership changes and automatic repair."},
   };
 }
 
@@ -62,12 +62,12 @@ std::vector<settings::Setting> replica_section(ReplicaSettings& s) {
        0, 1'000'000},
       {"replica.rank_wait_ms", "", &s.options.rank_wait, "ms",
        "How long a higher-ranked voter must stay caught up before it becomes master. The wait doubles, up to 128-fold, "
-       "when that voter fails again as master within an hour.",
+       "when that voter loses leadership again within an hour.",
        100, kDay},
       {"replica.forward_retry_ms", "", &s.options.forward_retry, "ms",
        "Retry interval for unanswered requests that were forwarded to the master.", 10, kDay},
       {"replica.transactions_in_flight_max", "", &s.options.transactions_in_flight_max, "transactions",
-       "Maximum number of transactions that the master has accepted but not yet applied.", 1, 1 << 20},
+       "Maximum number of transactions that the master has proposed but not yet applied.", 1, 1 << 20},
       {"replica.transaction_bytes_in_flight_max", "", &s.options.transaction_bytes_in_flight_max, "bytes",
        "Total size of transactions in flight at which further ones wait.", kMiB, 4'096 * kMiB},
   };
@@ -132,7 +132,7 @@ std::vector<settings::Setting> storage_section(ReplicaSettings& s) {
        "preAllocSize",
        &options.journal_segment_bytes,
        "bytes (zoo.cfg: KiB)",
-       "Preallocated journal file size (less on witnesses and small disks).",
+       "Preallocated journal file size, raised to fit four maximum requests (less on witnesses and small disks).",
        kMiB,
        4'096 * kMiB,
        {},
@@ -159,8 +159,8 @@ std::vector<settings::Setting> digests_section(ReplicaSettings& s) {
        "Compare state digests with other replicas, and scrub (re-read and verify) the state in memory. Snapshots are "
        "verified regardless of this setting."},
       {"digests.heal", "", &options.heal, "",
-       "A corrupt replica stops serving and fetches another replica's state (a sole voter exits). If false, it only "
-       "reports the corruption."},
+       "A corrupt replica stops serving and fetches another replica's state (a sole full voter exits). If false, it "
+       "only reports the corruption."},
       {"digests.interval_ms", "", &options.interval, "ms", "How often replicas exchange state digests (checksums).", 10,
        60'000},
       {"digests.scrub_period_ms", "", &options.scrub_period, "ms",
@@ -196,8 +196,7 @@ std::vector<settings::Setting> consensus_section(ReplicaSettings& s) {
        "",
        Choice(&config.learning),
        "",
-       "Which replicas announce chosen values in Multi-Paxos: the master, every acceptor, or a set of distinguished "
-       "learners.",
+       "Replicas that Multi-Paxos acceptors report to: the master, all, or the master and a set of learners.",
        0,
        0,
        {"distinguished", "everyone", "distinguished_set"}},

@@ -13,8 +13,8 @@ std::vector<settings::Setting> tls_section(TlsSettings& s) {
   using namespace settings;
   return {
       {"tls.address", "secureClientPortAddress", &s.address, "host",
-       "Address to listen on for TLS clients (empty means every interface). If a TOML file omits `tls.address`, this "
-       "member's client address is used."},
+       "Listen address for `tls.port` (empty means every interface). In TOML, it defaults to this member's client "
+       "address if this machine has that address."},
       {"tls.port", "secureClientPort", &s.port, "port", "Port to listen on for TLS clients (0 disables the port).", 0,
        65'535},
       {"tls.only", "", &s.only, "",
