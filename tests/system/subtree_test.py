@@ -240,6 +240,17 @@ def held_back(address: str) -> Iterator[str]:
             listener.shutdown(socket.SHUT_RDWR)
 
 
+def case_dry_run_checks_sizes(hosts, zk, directory):
+    """A dry run refuses a node that the import would refuse for its size."""
+    zk.create("/big", b"x" * 9_000)
+    text = good(hosts, "export", "/big")
+    zk.delete("/big")
+    code, _, errors = run(hosts, "import", "-", "--dry-run", "--request-bytes", 8_000, text=text)
+    expect(code == 1 and "raise --request-bytes" in errors, f"{code}: {errors}")
+    good(hosts, "import", "-", "--dry-run", "--request-bytes", 10_000, text=text)
+    expect(not zk.exists("/big"), "a dry run created the node")
+
+
 def case_goes_on(hosts: str, zk: Any, directory: pathlib.Path) -> None:
     """An import in many transactions is interrupted, and the same command finishes it."""
     file = directory / "large.jsonl"
@@ -296,7 +307,8 @@ def case_from_keeper(hosts: str, zk: Any, directory: pathlib.Path) -> None:
 
 
 CASES: List[Callable[[str, Any, pathlib.Path], None]] = [case_round_trip, case_numbers, case_differences,
-                                                         case_one_moment, case_goes_on, case_refusals, case_from_keeper]
+                                                         case_one_moment, case_goes_on, case_dry_run_checks_sizes,
+                                                         case_refusals, case_from_keeper]
 
 
 def case_master_dies(cell: Cell, zk: Any) -> None:

@@ -105,9 +105,9 @@ class Import {
     const bool first = !std::exchange(begun_, true);
     if (first) total_ = plan->counts;
     if (first && !check_references(*plan, there->nodes)) return kFailed;
-    if (options_.dry_run) return show(*plan);
     const auto transactions = cut_in_transactions(plan->steps, static_cast<size_t>(options_.request_bytes));
     if (!transactions) return failed(transactions.error().message);
+    if (options_.dry_run) return show(*plan);
     if (first && !confirm(plan->acls.size(), transactions->size())) return kFailed;
     if (plan->acls.empty() && transactions->empty()) return report();
 
