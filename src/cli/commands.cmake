@@ -44,7 +44,7 @@ conclave_command(sequencer admin/chubby FIRST "check a fencing token")
 conclave_command(evict admin/chubby FIRST "take a lock away from its holder")
 conclave_command(events admin/chubby FIRST "print the events of a node until interrupted")
 conclave_command(locks admin/chubby FIRST "list locks, their holders, waiting sessions and deadlocks")
-conclave_command(sessions admin/chubby FIRST "list the sessions and their resources")
+conclave_command(sessions admin/chubby FIRST "list lock service sessions and their resources")
 
 set(group "Back up, recover and migrate")
 conclave_command(backup admin/backup FIRST "save the state of a cell, or restore it as a new cell")

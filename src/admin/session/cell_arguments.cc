@@ -83,9 +83,8 @@ CellArguments* add_connection_arguments(CommandLine* command) {
 CellArguments* add_cell_arguments(CommandLine* command) {
   CellArguments* arguments = add_connection_arguments(command);
   command
-      ->add_option(
-          "--timeout", arguments->timeout_ms,
-          "time to wait for the cell (default: up to 10s, or 75s once connected, to allow for cache invalidation)")
+      ->add_option("--timeout", arguments->timeout_ms,
+                   "time to wait for the cell (default: up to 10s; most commands wait 75s once connected)")
       ->unit(settings::kMilliseconds)
       ->range(1, 86'400'000);
   add_json_option(command, &arguments->json);

@@ -157,6 +157,8 @@ void add_run(CommandLine* pod) {
   add_run_directory(command, a);
   add_tls_options(command, &a->tls);
   // A pod both serves and connects with its certificate, so these are not only a client's.
+  command->find("--tls-ca")->help = "use TLS for clients and replicas, with these CA certificates";
+  command->find("--client-cert")->help = "this replica's certificate, for accepting and opening connections";
   for (Option* option : {command->find("--client-cert"), command->find("--client-key")})
     option->names = std::exchange(option->aliases, {});
   command->footer = "Exit codes: those of conclave server, or 128 plus the signal that killed it.";
