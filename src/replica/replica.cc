@@ -284,7 +284,7 @@ bool Replica::on_applied(state::Applied& applied, size_t bytes, Index complete) 
   for (ReplicaObserver* observer : observers_) observer->on_applied(applied);
   requests_.on_applied(applied, complete, bytes);
   turns_.end_soon();
-  return !keeper_.holds_up_applying();
+  return mode_.state() != Mode::State::delivering && !keeper_.holds_up_applying();
 }
 
 void Replica::on_reads_granted(const std::vector<consensus::ReadGrant>& reads) {

@@ -31,6 +31,29 @@ TEST(Batches, OnlyAFinalizedCellWritesThem) {
   }
 }
 
+TEST(Batches, AnObserverPausesApplyingWithinAnEntry) {
+  struct Pauser final : ReplicaObserver {
+    void on_applied(const state::Applied& /*applied*/) override {
+      if (++applied == 10) replica->pause_applying(true);
+    }
+    void on_state_replaced() override {}
+    void on_serving_changed(bool /*serving*/) override {}
+    Replica* replica = nullptr;
+    int applied = 0;
+  } pauser;
+  TestCell cell(1, 3, [](Options& options) { options.finalizes_new_cell = true; });
+  write_together(cell, 1);
+  ASSERT_TRUE(cell.converge());
+  pauser.replica = &cell.at(cell.wait_for_master());
+  pauser.replica->add_observer(&pauser);
+
+  EXPECT_EQ(write_together(cell, 64), 1U);
+  EXPECT_EQ(pauser.applied, 10);
+  pauser.replica->pause_applying(false);
+  EXPECT_TRUE(cell.converge());
+  EXPECT_EQ(pauser.applied, 64);
+}
+
 TEST(Batches, NoSnapshotOrDigestIsOfAHalfAppliedEntry) {
   TestCell cell(2, 3, [](Options& options) {
     options.finalizes_new_cell = true;
