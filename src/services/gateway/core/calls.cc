@@ -169,6 +169,7 @@ CallId start(Session& session, const api::OpenRequest& request, Finish finish) {
 }
 
 CallId start(Session& session, const api::CloseRequest& request, Finish finish) {
+  session.on_handle_closed(HandleId(request.handle()));
   session.service().close(HandleId(request.handle()), answer_empty<api::CloseReply>(std::move(finish)));
   return {};
 }

@@ -280,6 +280,32 @@ TEST_F(SmallGatewayTest, TooManyEventsBecomeOneThatSaysSo) {
   EXPECT_THAT(other.take(), ElementsAre("resumed", "event 3 EVENTS_LOST of 0"));
 }
 
+// No other message tells a client that it has lost a lock through an eviction or a deletion.
+TEST_F(SmallGatewayTest, AnInvalidHandleIsReportedDespiteTooManyEventsUntilItIsClosed) {
+  begin(stream);
+  const uint64_t busy = open(stream, "/busy", 1);
+  const uint64_t lock = open(stream, "/lock", 2);
+  uint64_t number = 2;
+  const auto call = [&](const auto& request) {
+    ++number;
+    ask(stream, request, number, number);
+    settle();
+  };
+  call(of<api::SetContentsRequest>(busy));
+  call(of<api::SetContentsRequest>(busy));
+  call(of<api::DeleteRequest>(lock));
+  call(of<api::SetContentsRequest>(busy));
+  begin(other, stream.token);
+  EXPECT_THAT(other.take(),
+              ElementsAre("resumed", fmt::format("event 3 HANDLE_INVALID of {}", lock), "event 4 EVENTS_LOST of 0"));
+
+  call(of<api::CloseRequest>(lock));
+  TestStream third;
+  begin(third, stream.token);
+  EXPECT_THAT(third.take(), ElementsAre("resumed", "event 4 EVENTS_LOST of 0"));
+  gateway->on_stream_lost(third);
+}
+
 TEST_F(GatewayTest, AChosenTtlAppliesToBothHops) {
   api::SessionRequest request;
   request.mutable_begin()->set_ttl_ms(3'000);

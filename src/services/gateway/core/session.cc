@@ -40,8 +40,8 @@ void Session::tell(chubby::HandleId handle, api::Event::Kind kind, const std::st
   event.set_handle(handle.value);
   event.set_kind(kind);
   event.set_child(child);
-  if (events_.size() >= settings_.events_max) {
-    events_.clear();
+  if (events_.size() >= settings_.events_max && kind != api::Event::HANDLE_INVALID) {
+    std::erase_if(events_, [](const api::Event& old) { return old.kind() != api::Event::HANDLE_INVALID; });
     event.set_handle(0);
     event.set_kind(api::Event::EVENTS_LOST);
     event.clear_child();
@@ -51,6 +51,13 @@ void Session::tell(chubby::HandleId handle, api::Event::Kind kind, const std::st
   api::SessionReply reply;
   *reply.mutable_event() = std::move(event);
   stream_->send(std::move(reply));
+}
+
+void Session::on_handle_closed(chubby::HandleId handle) {
+  if (events_.size() < settings_.events_max) return;
+  std::erase_if(events_, [handle](const api::Event& old) {
+    return old.kind() == api::Event::HANDLE_INVALID && old.handle() == handle.value;
+  });
 }
 
 void Session::acknowledge_events(uint64_t sequence) {

@@ -5,7 +5,8 @@
 //   S1  A lease never outlasts what the cell granted for this session, by our clock, nor the time for which the
 //       gateway keeps a silent session (`client_timeout`).
 //   S2  Events are numbered and sent in order; those that are not acknowledged are repeated on the next stream. If
-//       there are too many, a single EVENTS_LOST replaces all.
+//       there are too many, a single EVENTS_LOST replaces all except HANDLE_INVALID, which may report a lost lock.
+//       Those can exceed the limit by one for each open handle.
 #pragma once
 
 #include <cstdint>
@@ -62,6 +63,7 @@ class Session {
   // The first words on a stream: Begun, and the events that are not acknowledged.
   void greet(bool resumed);
   void tell(chubby::HandleId handle, api::Event::Kind kind, const std::string& child);
+  void on_handle_closed(chubby::HandleId handle);
   void acknowledge_events(uint64_t sequence);
 
   // --- time
