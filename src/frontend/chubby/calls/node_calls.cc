@@ -122,10 +122,11 @@ void NodeCalls::set_contents(const AskedPtr& asked) {
 
 // The stat is as it was after this change; another one may have come since, and the node be gone.
 void NodeCalls::contents_set(const Asked& asked, const state::Outcome& outcome, const std::string& path) {
-  const state::NodeView changed{
+  state::NodeView changed{
       .data = asked.call.set_contents().contents(), .stat = outcome.ops.front().stat, .kind = state::NodeKind::file};
   const auto now = state().get(path, state::super_identities());
   const bool is_there = now && !path.empty() && now->stat.czxid == changed.stat.czxid;
+  if (is_there) changed.kind = now->kind;
   wire::Reply reply;
   *reply.mutable_stat() = to_wire(changed, is_there ? state().lock(path) : nullptr,
                                   is_there ? *state().acl(path, state::super_identities()) : state::Acl());

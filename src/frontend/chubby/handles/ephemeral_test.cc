@@ -34,6 +34,7 @@ TEST_F(EphemeralTest, CH_23_ItGoesWhenTheLastHandleCloses) {
   const wire::Reply made = make(*one, 1, "/e");
   ASSERT_EQ(made.code(), wire::OK);
   EXPECT_TRUE(made.opened().stat().ephemeral());
+  EXPECT_TRUE(one->set(1, "contents").stat().ephemeral());
   two->open(1, "/e", kWrite);
   EXPECT_EQ(one->close(1), wire::OK);
   EXPECT_TRUE(exists("/e"));
