@@ -17,7 +17,8 @@ import sys
 from harness.debian_packages import fetch_zookeeper
 
 HERE = pathlib.Path(__file__).resolve().parent
-TESTS = [["differential/differential_test.py", "--operations", "20000"], ["migrate_test.py"], ["ensemble_test.py"]]
+TESTS = [["differential/differential_test.py", "--operations", "20000", "--seed", "108638297"], ["migrate_test.py"],
+         ["ensemble_test.py"]]
 
 
 def main() -> int:

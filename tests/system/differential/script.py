@@ -181,6 +181,9 @@ class Maker:
         if flags in (2, 3, 6) and path and self.random.random() < 0.8:
             path = self.random.choice([path + "-", path + "/", path])
         values = {"path": path, "data": self.data(path), "acl": self.create_acl(path), "flags": flags}
+        if flags == 1 and path in QUOTA_PATHS[1:]:
+            # Usage would depend on the order in which a session's nodes are deleted, which ZooKeeper does not define.
+            values["flags"] = 0
         if operation == "createTTL":
             values["ttl"] = self.pick((60, 3_600_000), (10, 10**10), (5, 0), (5, -1), (5, 0xFFFFFFFFFF), (5, 0x10000000000), (3, 2**62))
             if flags not in (5, 6):
@@ -299,6 +302,8 @@ class Maker:
             kind = {"persistent": PERSISTENT_SLOT, "recursive": RECURSIVE_SLOT}.get(field, self.slot)
             own = self.slot == kind and (field in ("persistent", "recursive") or self.one_shot(1))
             values[field] = [self.path() for _ in range(self.random.randrange(4))] if own else []
+            # ZooKeeper stops at a null path, and so would miss the events of the remaining watches in later steps.
+            values[field] = [path for path in values[field] if path is not None]
         values["data"] = [path for path in values["data"] if path != "/zookeeper/config"]  # its mzxid differs: accepted.toml
         if operation == "setWatches":
             del values["persistent"], values["recursive"]
