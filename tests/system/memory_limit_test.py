@@ -130,11 +130,11 @@ class Run:
             self.errors.append(f"the test stopped early ({cell.activity()}): {error}")
 
     def report(self) -> None:
-        print("\n  | replica | peak RssAnon, MiB | VmHWM, MiB | kills by the kernel | VmHWM of its relay, MiB | "
-              "the peak was during |\n  | --- | ---: | ---: | ---: | ---: | --- |")
+        print("\n  | replica | peak RssAnon, MiB | VmHWM, MiB | kills by the kernel | the peak was during |"
+              "\n  | --- | ---: | ---: | ---: | --- |")
         for number, peak in self.cell.peaks.items():
             print(f"  | {number} | {peak.anonymous_mib} | {peak.high_water_mib} | {self.cell.groups[number].kills()} | "
-                  f"{memory_mib(self.cell.relays[number].process.pid)[1]} | {peak.during} |")
+                  f"{peak.during} |")
         print(f"\n  rounds: {self.rounds}, of which {self.full_rounds} filled the memory")
         for one in self.workloads:
             print(f"  {one.store.name}: {one.ledger.writes:,} writes acknowledged, {one.ledger.refusals:,} refused, "
