@@ -254,7 +254,8 @@ def cases_of(systems, systemd_root):
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--only", metavar="NAME", help="the cases whose names contain this")
+    parser.add_argument("--only", metavar="NAME", action="append",
+                        help="the case of this name, or those that contain it; may be repeated")
     parser.add_argument("archive", type=pathlib.Path)
     parser.add_argument("systemd_root", type=pathlib.Path, help="a system that can be booted")
     parser.add_argument("roots", type=pathlib.Path, nargs="+")
