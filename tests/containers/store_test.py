@@ -109,6 +109,9 @@ def store():
             expect(first < second < scale_to(6), "a pod was replaced")
         except Exception:
             print(cluster.evidence())
+            for machine in machines:
+                if machine.shell.poll() is None:
+                    print(f"--- {machine.host}\n{machine.type('tail -n 20 /var/log/conclave.log')}")
             raise
 
 

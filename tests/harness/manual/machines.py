@@ -144,7 +144,8 @@ def connect(machines: list[Machine]) -> None:
     pids = [subprocess.check_output(["pgrep", "-P", str(machine.shell.pid)], text=True).strip() for machine in machines]
     hosts = "\n".join(["127.0.0.1 localhost", *(f"{machine.address} {machine.host}" for machine in machines)])
     inside = ["nsenter", "--net", "--target", pids[0]]
-    for command in ("ip link add switch type bridge", "ip link set switch up"):
+    # The bridge must not answer ARP for the first machine: its MAC address can change when another machine is closed.
+    for command in ("ip link add switch type bridge", "ip link set switch arp off up"):
         subprocess.run([*inside, *command.split()], check=True)
     for machine, pid in zip(machines, pids):
         port = f"port{machine.number}"
@@ -162,4 +163,5 @@ def network(count: int) -> Iterator[list[Machine]]:
             machines.append(Machine(number, pathlib.Path(layers) / str(number)))
             stack.callback(machines[-1].close)
         connect(machines)
+        stack.enter_context(open(f"/proc/{machines[0].shell.pid}/ns/net"))  # keeps the switch if its machine is closed
         yield machines
