@@ -65,8 +65,9 @@ static void get(Decoder& in, Introduction& introduction) {
   if (in.rest().empty()) return;
   const size_t others = in.count(1 + kHostPortBytesMin);
   for (size_t i = 0; i < others && in.ok(); ++i) {
-    HostPort& at = introduction.front_ends[in.string()];
-    at = get_host_port(in);
+    const std::string name = in.string();
+    if (name == kLockService) return in.fault();  // It has its own field.
+    introduction.front_ends[name] = get_host_port(in);
   }
   if (others == 0 || !in.rest().empty()) get_witnesses(in, introduction);
 }
