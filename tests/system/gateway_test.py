@@ -156,6 +156,8 @@ def locks(cell, gateway):
         with one.locks(*several, shared=["/c", "/a"]) as mine:
             expect([text.split()[1::2] for text in mine.sequencers] == [["x", "/a"], ["x", "/b"], ["s", "/c"]], f"{mine.sequencers}")
             refused(conclave.Code.LOCK_HELD, two.open("/a", write=True).try_acquire)
+            change = two.change  # A slow Close shows a release that nobody waits for.
+            two.change = lambda method, *rest: time.sleep(0.2 * (method == "Close")) or change(method, *rest)
             try:
                 two.locks("/0", "/b", timeout_s=0.3).__enter__()
                 raise Failed("got one that is held")

@@ -53,10 +53,12 @@ class Locks:
         patience = Patience.of(self._timeout_s)
         view = copy.copy(self)
         view.locks = []
+        acquired: List[Lock] = []
         with contextlib.ExitStack() as entered:
+            entered.callback(exit_all, acquired, is_failing=True)
             for lock in self.locks:
                 view.locks.append(lock._enter_within(patience if patience.waits else Patience.of(0)))
-                entered.callback(lock._release)
+                acquired.append(lock)
             for lock in self.locks:
                 if not lock.held:
                     raise LockLost(f"{lock.name}: the lock was lost while waiting for the other locks")
