@@ -72,6 +72,10 @@ void put_now(Run& run, const std::shared_ptr<PutOptions>& put) {
   });
 }
 
+bool is_deleted(CallCode code) {
+  return code == CallCode::no_node || code == CallCode::handle_invalid;
+}
+
 // Removes a node and, if wanted, what is below it first.
 class Removal : public std::enable_shared_from_this<Removal> {
  public:
@@ -105,7 +109,7 @@ class Removal : public std::enable_shared_from_this<Removal> {
     below_.pop_back();
     std::make_shared<Removal>(run_, child, true,
                               [self = shared_from_this()](const std::string& name, const CallError* error) {
-                                if (error == nullptr || error->code == CallCode::no_node) return self->next();
+                                if (error == nullptr || is_deleted(error->code)) return self->next();
                                 self->done_(name, error);
                               })
         ->start();
@@ -160,8 +164,7 @@ class Listing : public std::enable_shared_from_this<Listing> {
       const CallCode code = directory.error().code;
       if (relative.empty() || code == CallCode::session_expired)
         return run_.fail(full_name(relative), directory.error());
-      const bool is_deleted = code == CallCode::no_node || code == CallCode::handle_invalid;
-      if (!is_deleted && code != CallCode::not_a_directory) {
+      if (!is_deleted(code) && code != CallCode::not_a_directory) {
         run_.complain(Run::text_of(full_name(relative), directory.error()));
         exit_code_ = kCellRefused;
       }
@@ -220,7 +223,7 @@ void run_put(Run& run, PutOptions options) {
 void run_rm(Run& run, const RemoveOptions& options) {
   std::make_shared<Removal>(run, options.name, options.recursive,
                             [&run, options](const std::string& name, const CallError* error) {
-                              if (error == nullptr || (error->code == CallCode::no_node && options.missing_is_good)) {
+                              if (error == nullptr || (is_deleted(error->code) && options.missing_is_good)) {
                                 return run.finish(kCellDone);
                               }
                               run.fail(name, *error);

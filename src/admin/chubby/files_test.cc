@@ -106,6 +106,23 @@ TEST_F(FilesTest, Ls) {
   EXPECT_THAT(out, HasSubstr("[{\"name\":\"file\",\"directory\":false"));
 }
 
+TEST_F(FilesTest, RmToleratesANodeThatAnotherClientDeletesAtAnyStep) {
+  for (const std::string name : {"/d", "/d/z"}) {
+    for (int steps = 0; steps < 8; ++steps) {
+      put("/d/a", "", {.parents = true});
+      put("/d/z", "");
+      const HandleId other = open(b, "/d/z", {.mode = {.write = true}})->handle;
+      std::function<void(int)> remove_after = [&](int left) {
+        if (left > 0) return executor().post([&, left] { remove_after(left - 1); });
+        b.remove(other, nullptr);
+      };
+      remove_after(steps);
+      EXPECT_EQ(rm({.name = name, .recursive = true, .missing_is_good = true}), 0) << errors;
+      EXPECT_FALSE(open(b, name, {})) << name << " after " << steps;
+    }
+  }
+}
+
 TEST_F(FilesTest, Rm) {
   put("/d/e/f", "", {.parents = true});
   put("/d/g", "");
