@@ -191,6 +191,21 @@ TEST_F(PageTest, WrongPasswordsAreFew) {
   EXPECT_NE(log_in("root", "secret"), "") << "another user";
 }
 
+TEST_F(PageTest, TheAddressesOfAnIpv6SubnetShareOneLoginLimit) {
+  PageLogins logins(clock, loop, entropy, rules);
+  for (const std::string user : {"alice", "super"}) {
+    const auto status = [&](const std::string& password, const std::string& host) {
+      unsigned code = 0;
+      logins.prove({.user = user, .password = password, .host = host, .is_remote = true},
+                   [&](const auto& proved) { code = proved ? 200 : proved.error().status; });
+      return code;
+    };
+    for (int i = 0; i < 10; ++i) EXPECT_EQ(status(std::to_string(i), fmt::format("2001:db8:0:1::{}", i)), 401);
+    EXPECT_EQ(status("secret", "2001:db8:0:1::ff"), 429);
+    EXPECT_EQ(status("secret", "2001:db8:0:2::ff"), 200);
+  }
+}
+
 TEST_F(PageTest, ARepeatedWrongPasswordDoesNotBlockTheRightOne) {
   start();
   for (int i = 0; i < 12; ++i) {

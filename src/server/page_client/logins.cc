@@ -4,6 +4,7 @@
 
 #include "base/crypto/secret.h"
 #include "base/log.h"
+#include "env/subscriber.h"
 #include "security/login/identities.h"
 #include "wire/http/server.h"
 
@@ -15,7 +16,7 @@ constexpr char kThisMachine[] = "localhost";
 
 std::string guesser_of(const PageLogins::Attempt& attempt) {
   const std::string address = login::ip_id(attempt.host);
-  return attempt.is_remote && !http::is_loopback(address) ? address : kThisMachine;
+  return attempt.is_remote && !http::is_loopback(address) ? env::subscriber_of(address) : kThisMachine;
 }
 
 HttpAnswer too_many_guesses() {
