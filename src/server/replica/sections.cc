@@ -211,8 +211,8 @@ std::vector<settings::Setting> consensus_section(ReplicaSettings& s) {
       {"consensus.heartbeat_ms", "", &config.heartbeat, "ms",
        "Interval between the master's heartbeats; it may differ between replicas. Each heartbeat grants a lease of "
        "three intervals plus a tick and a round trip, capped at the minimum election timeout. Before restarting a "
-       "replica with a shorter heartbeat interval, tick or election timeout, keep the replica down until the last "
-       "lease it granted expires.",
+       "replica with a shorter minimum election timeout, keep the replica down until the last lease it granted "
+       "expires.",
        1, 60'000},
       {"consensus.election_timeout_min_ms", "", &config.election_timeout_min, "ms",
        "Minimum time without a heartbeat before a replica starts an election. Both election timeouts grow with the "

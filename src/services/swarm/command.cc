@@ -250,7 +250,7 @@ void add_follow(CommandLine* swarm) {
   auto* options = command->make<FollowOptions>();
   add_service_arguments(command, arguments);
   command->after_dashes = &options->command;
-  command->add_option("--name", options->machine, "this machine's name in the registry (default: the host name)")
+  command->add_option("--name", options->machine, "this machine's name in the registry (default: the short host name)")
       ->value_name("NAME");
   command->add_option("--keep", options->keep, "number of previous versions to keep")
       ->value_name("N")
