@@ -149,6 +149,8 @@ def pack_data(program: pathlib.Path, folder: pathlib.Path) -> None:
                         "locks": {path: json.loads(cell.lock_service("stat", "--json", path))
                                   for path in ("/locks/file", "/locks/nightly")}}
             cell.kill()
+            client.stop()  # It would otherwise take its session back from the next cell that opens this data.
+            client.close()
             (cell.directory / "expected.json").write_text(json.dumps(expected, indent=1, ensure_ascii=False))
             pack(cell.directory, folder / f"{engine}.tar.gz")
         print(f"{folder / engine}.tar.gz: {len(expected['nodes'])} nodes")
