@@ -37,6 +37,8 @@ class Kubernetes(Application):
                  "The API server's own periodic writes wait at the hung replica, as they do with etcd.", "hang"),
         Expected("code = Unavailable desc = (error reading from server|transport is closing)",
                  "The client does not repeat a write that was in flight at a killed replica.", "kill kill-each"),
+        Expected(r'garbagecollector.*error syncing item.*: (replicasets\.apps|pods) \\"shop-[\w-]+\\" not found',
+                 "The garbage collector and the namespace controller race to delete the same objects.", "features"),
     ]
 
     @staticmethod
