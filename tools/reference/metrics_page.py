@@ -20,7 +20,8 @@ TOPICS = {
 INTRODUCTION = (
     "Look up the metrics of `/metrics` here; [Monitoring](../operate/monitoring.md) explains how to collect them. "
     "Labels are shown in braces. Metrics of optional features appear when the feature is enabled. Lock service "
-    "sessions are counted on the master.")
+    "sessions are counted on the master. Of the master's metrics, a standalone server has only those that start with "
+    "`conclave_`.")
 
 
 def parse_metrics(text: str) -> dict[str, str]:
