@@ -16,6 +16,9 @@ class ClickHouse(Application):
     expected = [
         Expected(r"ZooKeeper::(receive|send)Thread.*(Cannot read all data|Connection reset by peer|Broken pipe)",
                  "The replica that ClickHouse used has stopped.", "kill replace upgrade"),
+        Expected("Cannot push (close )?request to queue within operation timeout",
+                 "Its sending thread has exited on the broken connection, so nothing empties the request queue.",
+                 "kill replace upgrade"),
         Expected(r"ZooKeeper::receiveThread.*Operation timeout", "The replica that ClickHouse used hangs.", "hang"),
         Expected(r"(Coordination::Exception|Reason): (Connection loss|Session expired)|session has been expired",
                  "ClickHouse abandons its session whenever its connection breaks, and fails the requests itself."),
