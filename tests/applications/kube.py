@@ -29,6 +29,8 @@ class Kubernetes(Application):
     error = r'[EF]\d{4} |\{"level":"(error|fatal|panic)"'
     expected = [
         Expected(r'namespaces \\"kube-system\\" not found', "The API server has not created it yet.", "start"),
+        Expected("repairip.*for Service default/kubernetes is not allocated; repairing",
+                 "Two independent watches report the new service and its address, in either order.", "start"),
         Expected("Error removing old endpoints from kubernetes service: no API server IP addresses",
                  "A restarted API server removes its own address first, and there is no other.", "import"),
         Expected("keepalive ping failed to receive ACK|FinishRequest: post-timeout activity",
