@@ -49,7 +49,10 @@ function(conclave_program program wanted only_command)
   endif()
 
   if(NOT CONCLAVE_SANITIZE)  # sanitizers do not run everywhere
-    add_custom_command(TARGET ${program} POST_BUILD COMMAND ${program} __manual ${CMAKE_BINARY_DIR}/share VERBATIM)
+    add_custom_command(TARGET ${program} POST_BUILD
+      COMMAND sh ${CMAKE_SOURCE_DIR}/tools/run_linked ${CMAKE_CROSSCOMPILING_EMULATOR} $<TARGET_FILE:${program}>
+              __manual ${CMAKE_BINARY_DIR}/share
+      VERBATIM)
   endif()
   add_test(NAME ${program}_has_valid_examples COMMAND ${program} __examples)
 
