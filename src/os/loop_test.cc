@@ -102,13 +102,15 @@ TEST(Loop, FlushesOnceAtTheEndOfTheTurn) {
     loop.forget(&forgotten);
     EXPECT_EQ(output.flushes, 0);
   });
-  loop.post([&] {
+  const auto second_task = [&] {
     EXPECT_EQ(output.flushes, 0) << "same turn";
     loop.post([&] {
       EXPECT_EQ(output.flushes, 1);
       loop.stop();
     });
-  });
+  };
+  // A task that the loop's own thread posts is in a separate batch, so it runs in this turn however slow the first is.
+  loop.schedule({}, [&] { loop.post(second_task); });
   loop.run();
   EXPECT_EQ(output.flushes, 1);
   EXPECT_EQ(forgotten.flushes, 0);

@@ -113,7 +113,7 @@ TEST_F(DatagramsTest, AFloodIsReadInPartsAndItsRestIsLost) {
     const size_t now = b_.heard.size() - std::exchange(before, b_.heard.size());
     most = std::max(most, now);
     quiet_turns = now == 0 ? quiet_turns + 1 : 0;
-    loop_.post([&] { each_turn(); });
+    loop_.schedule_urgent(Duration::micros(1), [&] { each_turn(); });  // A slow turn may postpone a posted task.
   };
   each_turn();
   ASSERT_TRUE(run_until(loop_, [&] { return quiet_turns > 10; }));
