@@ -149,8 +149,10 @@ TEST_F(Laboratory, BeginsARunAndGivesItsRecordingOnceItIsThere) {
   EXPECT_THAT(post(R"({"script": "x", "seed": 5})"), AllOf(StartsWith("HTTP/1.1 202 "), EndsWith("{\"run\":1}\n")));
   EXPECT_THAT(get("/v1/run?run=1"), StartsWith("HTTP/1.1 202 "));
   go.release();
-  EXPECT_THAT(result(1), AllOf(StartsWith("HTTP/1.1 200 "), HasSubstr("no-store"), EndsWith("{\"recording\":1} x5")));
-  EXPECT_EQ(result(1), result(1)) << "it is kept";
+  const auto is_recording =
+      AllOf(StartsWith("HTTP/1.1 200 "), HasSubstr("no-store"), EndsWith("\r\n\r\n{\"recording\":1} x5"));
+  EXPECT_THAT(result(1), is_recording);
+  EXPECT_THAT(result(1), is_recording) << "it is kept";
 }
 
 TEST_F(Laboratory, TellsWhatIsWrongWithAScript) {
