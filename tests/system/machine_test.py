@@ -15,8 +15,8 @@ import subprocess
 import sys
 import time
 
-from harness.cases import expect, run_chosen
-from harness.cell import HOST, Cell, four_letter_word, free_base_port, wait_for
+from harness.cases import Skipped, expect, run_chosen
+from harness.cell import HOST, Cell, conclave_binary, four_letter_word, free_base_port, wait_for
 from harness.kazoo_clients import Kazoo
 from harness.lock_commands import Commands
 from harness.program import Program
@@ -160,6 +160,10 @@ def asks_for_huge_pages(memory_bytes: int) -> bool:
 
 
 def huge_pages_only_with_much_memory() -> None:
+    verbose = subprocess.run([conclave_binary(), "--version"], env={"MIMALLOC_VERBOSE": "1"},
+                             capture_output=True, check=True)
+    if not verbose.stderr:
+        raise Skipped("the server was built without mimalloc, so it never requests huge pages")
     expect(asks_for_huge_pages(1 << 30), "a server with 1 GiB does not ask for huge pages")
     expect(not asks_for_huge_pages(256 << 20), "a server with 256 MiB asks for huge pages")
 

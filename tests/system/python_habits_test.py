@@ -14,11 +14,12 @@ import os
 import re
 import signal
 import ssl
+import subprocess
 import sys
 import threading
 import time
 
-from harness.cases import Failed, expect, options, run_cases
+from harness.cases import Failed, Skipped, expect, options, run_cases
 from harness.cell import ROOT, Cell, free_ports, wait_for
 from harness.gateway import Gateway
 from harness.lock_cell import LockCell
@@ -176,13 +177,25 @@ def gateway_manual(_, gateway):
     expect(len(transfers) == 3, f"the example got the sequencers {transfers}")
 
 
-def fork(cell, gateway):
+def check_fork(kind, target, child):
+    with python("-c", FORKED, kind, target) as program:
+        said = program.until("^parent")
+        expect(said == ["child False True", child, child, "parent True True"], f"{kind}: {said}")
+        expect(program.code() == 0, program.error_text)
+
+
+def fork(cell, _):
     """kazoo 628: a child process hangs in a client that it has inherited."""
-    for kind, target, child in ("Client", cell.chubby_hosts(), "works"), ("Session", gateway.target, "refused True"):
-        with python("-c", FORKED, kind, target) as program:
-            said = program.until("^parent")
-            expect(said == ["child False True", child, child, "parent True True"], f"{kind}: {said}")
-            expect(program.code() == 0, program.error_text)
+    check_fork("Client", cell.chubby_hosts(), "works")
+
+
+def fork_with_grpc(_, gateway):
+    plain = "import grpc, os, sys; channel = grpc.insecure_channel(sys.argv[1]); os.fork(); os._exit(0)"
+    try:
+        subprocess.run([sys.executable, "-c", plain, gateway.target], timeout=GUARD_S, capture_output=True, check=True)
+    except subprocess.TimeoutExpired:
+        raise Skipped("this build of grpcio hangs in fork() even without Conclave") from None
+    check_fork("Session", gateway.target, "refused True")
 
 
 def keyboard_interrupt(cell, _):
@@ -332,8 +345,8 @@ def logins(*_):
 
 
 CASES = [zero_timeout, one_lock_object_in_two_threads, recreated_file, lost_gateway, late_gateway, gateway_manual, fork,
-         keyboard_interrupt, leaving_an_election, cancellation, blocked_event_loop, stubborn_leader, reused_lock_object,
-         clean_up, closing_under_a_lock, dropped_client, logins]
+         fork_with_grpc, keyboard_interrupt, leaving_an_election, cancellation, blocked_event_loop, stubborn_leader,
+         reused_lock_object, clean_up, closing_under_a_lock, dropped_client, logins]
 
 
 def main():
