@@ -52,6 +52,7 @@ TEST_F(BesideDeathTest, ASignalOnAnotherThreadRemovesAllDirectoriesAndFollowsNoL
   const auto program = [&] {
     const auto outer = Beside::begin(target), inner = Beside::begin(target + "2");
     fs::create_directory_symlink(other.path(), inner->directory() + "/link");
+    std::thread([] {}).join();  // ThreadSanitizer can lose a signal that arrives during a thread's first blocking call.
     std::thread([] { raise(SIGTERM); }).join();
   };
   EXPECT_EXIT(program(), KilledBySignal(SIGTERM), "");
