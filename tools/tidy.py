@@ -32,6 +32,7 @@ class Tidy:
         self.root, self.cache, self.analyzer = root, cache, analyzer
         version = subprocess.run([PROGRAM, "--version"], capture_output=True, check=True).stdout
         self.setup = version + (root / ".clang-tidy").read_bytes()
+        self.suppressed = (root / "tools/dev/analyzer.supp").read_text(encoding="utf-8").splitlines()
         self.ran: list[Path] = []
         cache.mkdir(parents=True, exist_ok=True)
         for entry in cache.iterdir():
@@ -67,13 +68,17 @@ class Tidy:
             os.replace(file.name, entry)
         return found
 
+    def is_suppressed(self, finding: re.Match[str]) -> bool:
+        checker = re.search(r"\[clang-analyzer-(\S+)]$", finding[3])
+        return checker is not None and f"{checker[1]} {finding[1]}" in self.suppressed
+
     def findings(self, unit: Unit, new: dict[Path, changes.Lines]) -> list[str]:
         try:
             output = self.output(unit)
         except subprocess.CalledProcessError as error:
             errors = [line for line in error.stdout.splitlines() if "error: " in line]
             return ["\n".join([f"{unit.path}: {PROGRAM} failed with status {error.returncode}", *errors, error.stderr])]
-        return [match[0] for match in FINDING.finditer(output)
+        return [match[0] for match in FINDING.finditer(output) if not self.is_suppressed(match)
                 if any(first <= int(match[2]) <= last for first, last in new.get((self.root / match[1]).resolve(), []))]
 
 

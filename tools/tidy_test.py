@@ -29,6 +29,7 @@ class Tidy(unittest.TestCase):
         self.append("tests/helper.h", "#pragma once\n")
         self.append("tests/program.cc", '#include "helper.h"\n')
         shutil.copy(TOOLS.parent / ".clang-tidy", self.root)
+        self.append("tools/dev/analyzer.supp", "")
         self.git("init")
         self.since = self.commit(day=0)
 
@@ -83,6 +84,14 @@ class Tidy(unittest.TestCase):
         self.append("src/a/old.cc", "int* clean = nullptr;\n")
         self.expect(0, "1 files in 1 units .* 0 findings")
         self.expect(1, "src/a/old.cc:22:", "--all")
+
+    def test_a_suppression_covers_one_checker_in_one_file(self):
+        self.append("tests/program.cc", "int divide(int n) { return n == 0 ? 1 / n : 1; }\n")
+        self.append("tools/dev/analyzer.supp", "core.DivideZero src/a/old.cc\ncore.NullDereference tests/program.cc\n"
+                    "# core.DivideZero tests/program.cc\n")
+        self.expect(1, "tests/program.cc:2:.* Division by zero", "--analyzer")
+        self.append("tools/dev/analyzer.supp", "core.DivideZero tests/program.cc\n")
+        self.expect(0, " 0 findings", "--analyzer")
 
     def test_a_move_is_no_change(self):
         self.git("mv", "src/a/old.cc", "src/a/moved.cc")
