@@ -261,7 +261,7 @@ spec:
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: "conclave-bind-526aa7"
+  name: "conclave-bind-717df4"
   namespace: "conclave"
   labels:
     app.kubernetes.io/name: conclave
