@@ -43,6 +43,7 @@ std::optional<CallError> FakeCell::refuses(const std::vector<Change>& changes) c
     if (creates) {
       const auto parent = nodes.find(parent_path(change.name));
       if (parent == nodes.end()) return why(CallCode::no_node);
+      if (parent->second.ephemeral) return why(CallCode::bad_argument);
       if (!parent->second.directory) return why(CallCode::not_a_directory);
       nodes[change.name].directory = change.directory;
     } else {

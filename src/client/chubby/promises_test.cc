@@ -119,6 +119,9 @@ TEST_F(FakePromisesTest, AreRefusedIfTheyCouldNotBeKept) {
   EXPECT_EQ(refused({{.name = "/d/f", .generation = stat.content_generation + 1}}),
             "the node's generation (version) is not the expected one");
   EXPECT_EQ(refused({}), "bad argument");
+  ASSERT_TRUE(open(a, "/e", {.creation = Creation::must, .directory = true, .ephemeral = true}));
+  EXPECT_EQ(refused({{.kind = Kind::create, .name = "/e/x"}}), "bad argument") << "/e may be gone before the commit";
+  EXPECT_EQ(refused({{.kind = Kind::create, .name = "/d/x"}}), "ok");
   const auto left = get([&](auto done) { b.list_promises(std::move(done)); }, std::vector<PromiseInfo>());
   EXPECT_THAT(*left, IsEmpty());
 }
