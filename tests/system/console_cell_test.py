@@ -222,6 +222,10 @@ def proxy():
         login = page.ask("POST", "/v1/login", {"user": SUPER_LOGIN[0], "password": SUPER_LOGIN[1]}, **here)
         page.token = json.loads(login[2])["token"]
         expect(page.ask("GET", "/v1/nodes", **forwarded("198.51.100.9"))[0] == 401, "a login from another address")
+        expect(page.ask("GET", "/v1/nodes", **forwarded("::ffff:192.0.2.7"))[0] == 200,
+               "the same address from a proxy with a dual-stack socket")
+        expect(page.ask("GET", "/v1/nodes", **forwarded("::ffff:198.51.100.9"))[0] == 401,
+               "another address from that proxy")
 
 
 def logins():

@@ -39,8 +39,8 @@ bool is_over_tls(const HttpRequest& request, const PageDoor& door) {
 // If a proxy does not name the browser, `ip` access lists must not take the proxy for it.
 env::Address browser_of(const HttpRequest& request, const PageDoor& door) {
   if (!is_from_proxy(request, door.proxies)) return request.from;
-  const std::string_view named = forwarded(request, "X-Forwarded-For");
-  return {std::string(state::parse_ip(named) ? named : "0.0.0.0"), request.from.port};
+  const std::string named = login::ip_id(forwarded(request, "X-Forwarded-For"));
+  return {state::parse_ip(named) ? named : "0.0.0.0", request.from.port};
 }
 
 std::string_view token_of(const HttpRequest& request) {
