@@ -14,7 +14,10 @@ export function untold(run: Run): Step[] {
   const before = new Map<number, string>();
   for (const it of run.spans) {
     const isNew = before.get(it.place) !== it.look;
-    if (it.look === "lead" || (it.look === "hold" && isNew)) tell(it.from, `${name(it.place)}: ${it.is}`, it.why);
+    // A process resumes with the role that it had. While it is paused, it can still crash or lose its lock.
+    const resumes = before.get(it.place) === "still" && !["still", "off", "belief"].includes(it.look);
+    if (resumes) tell(it.from, `${name(it.place)} resumes`);
+    else if (it.look === "lead" || (it.look === "hold" && isNew)) tell(it.from, `${name(it.place)}: ${it.is}`, it.why);
     if (it.look === "still" && isNew) tell(it.from, `${name(it.place)} is paused`, it.why);
     if (it.look === "line" && before.get(it.place) === "lead") tell(it.from, `${name(it.place)} steps down`, it.why);
     before.set(it.place, it.look);
