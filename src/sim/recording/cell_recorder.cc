@@ -152,6 +152,7 @@ void CellRecorder::on_trace(Instant now, std::string_view what, uint64_t a, uint
   } else if (what == "kill" || what == "power cut") {
     places_.ends(now, static_cast<uint32_t>(a), what == "kill" ? "" : "power cut");
     if (is_replica(a)) engine_messages_->lose_all(now, ReplicaId(static_cast<uint8_t>(a)));
+    if (queue_host_ == a) locks_.waiting(now, {});
   } else if (what == "paused" || what == "resumed") {
     places_.stands_still(now, static_cast<uint32_t>(a), what == "paused");
   } else if (what == "link cut" || what == "link healed") {
@@ -167,7 +168,9 @@ void CellRecorder::look_at_waiters(Cell& cell) {
   const auto id = cell.master();
   const auto* const service = id ? cell.lock_service(*id) : nullptr;
   const auto* const master = service == nullptr ? nullptr : service->master();
-  if (master != nullptr && master->ready()) locks_.waiting(world_->now(), master->lock_queue().lines());
+  if (master == nullptr || !master->ready()) return;
+  queue_host_ = id->value;
+  locks_.waiting(world_->now(), master->lock_queue().lines());
 }
 
 }  // namespace conclave::sim

@@ -50,6 +50,7 @@ class CellRecorder final : public CellObserver {
   recording::Recording& out_;
   Places places_;
   LockView locks_;
+  std::optional<uint64_t> queue_host_;  // The waiters in `locks_` exist only in this master's memory.
   ProgramMessages program_messages_;
   World* world_ = nullptr;    // null: nothing to watch yet
   std::vector<Cell*> cells_;  // none: no run is recorded
