@@ -1,10 +1,10 @@
 #!/usr/bin/python3
 """Unpacks the release archive in minimal Debian systems, as an ordinary user, and uses it there.
 
-    unshare --mount --net archive_test.py ARCHIVE SYSTEMD_ROOT ROOT...      # as root; ./dev release --test does this
+    archive_test.py ARCHIVE SYSTEMD_ROOT ROOT...      # as root; ./dev release --test does this
 
-The programs run inside each ROOT; the clients run outside, on the same loopback. Prints the cases and
-`N passed, M failed`.
+The test creates its own mount and network namespaces. The programs run inside each ROOT; the clients run outside, on
+the same loopback. Prints the cases and `N passed, M failed`.
 """
 import argparse
 import contextlib
@@ -29,6 +29,7 @@ from kazoo.client import KazooClient
 from harness.cases import expect, run_cases
 from harness.cell import HOST, wait_for
 from harness.clean_debian import CleanDebian
+from harness.debian_packages import etcd_program
 from harness.secure_cell import SecureCell
 
 USER = 1234  # not in /etc/passwd
@@ -261,7 +262,8 @@ def main():
     parser.add_argument("roots", type=pathlib.Path, nargs="+")
     arguments = parser.parse_args()
     if any(os.path.samefile(f"/proc/self/ns/{kind}", f"/proc/{os.getppid()}/ns/{kind}") for kind in ("mnt", "net")):
-        parser.error("run this through unshare --mount --net")
+        etcd_program()  # The comparison with etcd cannot download it from inside the network namespace.
+        os.execvp("unshare", ["unshare", "--mount", "--net", sys.executable, "-B", "-u", *sys.argv])
     run("ip", "link", "set", "lo", "up")
     with tempfile.TemporaryDirectory(dir="/tmp") as name, socket.socket(type=socket.SOCK_DGRAM) as name_server:
         work = pathlib.Path(name)

@@ -29,13 +29,13 @@ test_release() {
     make_root "minimal$release" "${DEBIAN_SUITES[$release]}" --variant=essential --include=libnss-myhostname || return 1
     roots+=("$ROOTS/minimal$release")
   done
-  as_root unshare --mount --net "$PYTHON" -B -u "$ROOT/tests/release/archive_test.py" "$ROOT"/build/dist/*.tar.gz "${roots[@]}"
+  as_root "$PYTHON" -B -u "$ROOT/tests/release/archive_test.py" "$ROOT"/build/dist/*.tar.gz "${roots[@]}"
 }
 
 cmd_release() {
   [[ $# -eq 0 || $* == --test ]] || die "release: unknown option '$1' (./dev help)"
   command -v dpkg-query >/dev/null || die "release: this needs Debian, whose package database has the libraries' licences"
-  (($# == 0)) || setup_groups full roots || return 1
+  (($# == 0)) || setup_groups release-test || return 1
   setup_groups build release && make_release || return 1
   (($# == 0)) || phase "test of the archive" test_release
 }
