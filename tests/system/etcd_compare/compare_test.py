@@ -86,8 +86,19 @@ def random_requests(pair: Pair, seed: int, count: int) -> str:
 
 
 def watches(pair: Pair, seed: int) -> str:
-    """Each watch has a stream, since etcd keeps no order between those of one. A put to its first key ends it."""
+    """The number of events in a round depends on the seed, so rounds continue until enough have been compared."""
     draw, told = Draw(seed), 0
+    for _ in range(10):
+        told += round_of_watches(pair, draw)
+        if told > 200:
+            break
+    expect(told > 200, f"only {told} events")
+    return f"{told} events"
+
+
+def round_of_watches(pair: Pair, draw: Draw) -> int:
+    """Each watch has a stream, since etcd keeps no order between those of one. A put to its first key ends it."""
+    told = 0
     first = pair.revision() + 1
     with ExitStack() as stack:
         def opened(request: Json, over: str) -> dict[Side, Iterator[Json]]:
@@ -108,8 +119,7 @@ def watches(pair: Pair, seed: int) -> str:
         for (request, over), streams in zip(asked * 2, live + late):
             if streams and len(request.get("filters", [])) < 2:
                 told += len(pair.equal((request, over), lambda side: events_through(streams[side], end, over)))
-    expect(told > 200, f"only {told} events")
-    return f"{told} events"
+    return told
 
 
 def events_through(answers: Iterator[Json], revision: int, over: str) -> list[object]:
