@@ -47,9 +47,10 @@ def at_cell(cell, *arguments):
 
 
 def operations(cell):
-    for workload in ("write", "read", "mixed", "create"):
-        f = at_cell(cell, "--workload", workload, "--ops", 20_000)
-        expect(f["operations"] == 20_000 and f["verified"] > f["operations"], f"{workload}: {f}")
+    # The kernel reports a server's CPU time in ticks of 10 ms, so each workload must cost many ticks on a fast machine.
+    for workload, count in (("write", 20_000), ("read", 500_000), ("mixed", 100_000), ("create", 20_000)):
+        f = at_cell(cell, "--workload", workload, "--ops", count)
+        expect(f["operations"] == count and f["verified"] > f["operations"], f"{workload}: {f}")
         expect(0 < f["p50_us"] <= f["p90_us"] <= f["p99_us"] <= f["p999_us"] <= f["max_us"], f"{workload}: {f}")
         expect(f["servers_cpu_us_per_op"] > 0 and f["generator_cpu_us_per_op"] > 0, f"{workload}: {f}")
     f = at_cell(cell, "--workload", "create", "--ops", 500, "--pin", 3)
