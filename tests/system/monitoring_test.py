@@ -175,6 +175,7 @@ def who_is_slow_holds_up_nobody() -> None:
 def a_taken_port_is_told_and_does_without() -> None:
     with Cell(1, http=True) as cell, socket.socket() as taken:
         replica = cell.replicas[1]
+        taken.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)  # A reserved port can still be in TIME_WAIT.
         taken.bind((HOST, replica.http_port))
         taken.listen()
         cell.start()
