@@ -298,9 +298,10 @@ def terminal(c):
         typed(f"$C lock /terminal -- yes | (read line; {ask})\n", "Password:")
         typed("two\n", "got-two.*@0@")
 
-        typed("""bash -c '$C lock /terminal -- sh -c "echo in; exec cat"; exit 3'\n""", "in\r")
+        reader = typed("""bash -c '$C lock /terminal -- sh -c "echo \\$\\$; exec cat"; exit 3'\n""", r"(\d+)\r")[1]
         typed("\x1a", "Stopped.*@148@")
-        typed("fg\nthree\n", "three")
+        wait_state(reader, "T")  # The shell waits only for its child. Until `cat` has stopped, it could read the `fg`.
+        typed("fg\nthree\n", "\nthree\r")
         typed("\x03", "@130@")
 
         # `timeout` creates a process group of its own.
