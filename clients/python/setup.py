@@ -74,5 +74,8 @@ def dependencies() -> List[str]:
 
 
 BUILD.mkdir(parents=True, exist_ok=True)
-setup(version=version(), install_requires=dependencies(), cmdclass={"build_py": BuildWithStubs, "sdist": Sdist},
+# No form of `license` in pyproject.toml suits every setuptools. Version 77 deprecates the table, and earlier versions,
+# which Debian 12 and Python 3.8 have, reject the SPDX string.
+setup(version=version(), license="Apache-2.0", install_requires=dependencies(),
+      cmdclass={"build_py": BuildWithStubs, "sdist": Sdist},
       options={"build": {"build_base": str(BUILD)}, "egg_info": {"egg_base": str(BUILD)}})

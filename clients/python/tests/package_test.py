@@ -4,6 +4,7 @@ import graphlib
 import importlib.util
 import pathlib
 import pickle
+import tomllib
 
 import pytest
 
@@ -21,6 +22,14 @@ def test_imports_have_no_cycle():
             if isinstance(node, ast.ImportFrom) and node.level]
     assert "conclave.holding" in graph["conclave.lock"]
     graphlib.TopologicalSorter(graph).prepare()
+
+
+def test_license_has_a_form_that_every_setuptools_accepts():
+    """setuptools 77 deprecates the table and the classifiers, and earlier versions reject the SPDX string."""
+    settings = tomllib.loads((pathlib.Path(__file__).parents[1] / "pyproject.toml").read_text())
+    assert "license" in settings["project"]["dynamic"]
+    assert not {"license", "license-files"} & {*settings["project"], *settings["tool"]["setuptools"]}
+    assert "License ::" not in str(settings)
 
 
 def test_codes_are_those_of_the_protocol():
