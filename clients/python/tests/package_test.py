@@ -9,6 +9,7 @@ import tomllib
 import pytest
 
 from built import PACKAGE, conclave
+from conclave.login import credentials_of
 from conclave.v1 import lock_service_pb2 as pb
 
 
@@ -30,6 +31,12 @@ def test_license_has_a_form_that_every_setuptools_accepts():
     assert "license" in settings["project"]["dynamic"]
     assert not {"license", "license-files"} & {*settings["project"], *settings["tool"]["setuptools"]}
     assert "License ::" not in str(settings)
+
+
+def test_empty_string_means_no_users():
+    assert credentials_of("", "", users="") == []
+    with pytest.raises(TypeError, match="must be a list"):
+        credentials_of("", "", users="jane:secret")
 
 
 def test_codes_are_those_of_the_protocol():
