@@ -13,7 +13,7 @@ MEMORY = {"framework.heap.size": "128m", "framework.off-heap.size": "128m", "tas
 class Flink(Application):
     name = "flink"
     timeout_s = 40  # Flink asks for 60 s, and this is the longest session that the service grants.
-    # Flink rejects the member list that release 6f3f721e publishes with a TOML file.
+    # The upgrade also covers a cell that is configured by a zoo.cfg.
     scenarios = [Application.scenarios[0], Scenario("upgrade", {"previous_release": True, "zoo_cfg": True})]
     expected = [
         TLS_RESET,

@@ -7,14 +7,11 @@ import json
 import re
 
 from application import DISCONNECTING, NODES, TLS_RESET, Application, Expected, conda_package, fetch
-from harness.cases import expect
 from processes import JAVA_OPTIONS
 
 PORTS = {"one": 7077, "two": 7078}
 MASTERS = "spark://" + ",".join(f"localhost:{port}" for port in PORTS.values())
 REVOKED = "Leadership has been revoked -- master shutting down"
-OLD_MEMBER_LIST = Expected("Client and election port must be different",
-                           "Curator rejects the member list that release 6f3f721e publishes.", "start upgrade")
 
 
 class Spark(Application):
@@ -50,8 +47,6 @@ class Spark(Application):
                               "SPARK_LOCAL_IP": "127.0.0.1", "SPARK_LOCAL_HOSTNAME": "localhost"})
 
     def start(self):
-        if self.service.setup.previous_release:
-            self.expected = [*self.expected, OLD_MEMBER_LIST]
         self.class_path = self.compile("SparkSums", self.install() / "jars/*")
         for name in NODES:
             self.launch(name)
@@ -87,7 +82,7 @@ class Spark(Application):
         return [int(n) for n, total in re.findall(r"\nsum (\d+) (\d+)(?=\n)", log) if int(total) == 6 * int(n)]
 
     def fault_upgrade(self):
-        """Afterwards, a master must start without the error of the previous release."""
+        """Afterwards, a master must start without an error."""
         super().fault_upgrade()
         standby, = set(NODES) - {self.until(self.leader, "Spark has a master")}
         self.kill(standby)
@@ -95,4 +90,3 @@ class Spark(Application):
         self.launch(standby)
         self.until(lambda: "New config event received" in self.log(standby)[length:], "Curator reads the member list")
         self.keep_working()
-        expect(OLD_MEMBER_LIST.pattern not in self.log(standby)[length:], "Curator rejects the upgraded member list")

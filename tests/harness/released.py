@@ -12,7 +12,8 @@ PROGRAMS = pathlib.Path(os.environ.get("CONCLAVE_OLD_RELEASES") or CACHE / "rele
 COMMITS = sorted(path.name for path in RELEASES.iterdir() if path.is_dir())
 # The regression tests compare this program with every release since the first one that had the etcd API.
 COMPARED = [commit for commit in COMMITS if commit not in ("c20c01e", "6440b4b7")]
-PREVIOUS = "6f3f721e"  # the release before this one
+PREVIOUS = "c6ea0ef4"  # the release before this one, 0.3.0
+RECENT = ("6f3f721e", PREVIOUS)  # 0.2.0 and later
 
 
 def stored_program(release: str) -> pathlib.Path | None:

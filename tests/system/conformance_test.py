@@ -23,7 +23,7 @@ from harness.lock_cell import LockCell
 from harness.lock_commands import SHORT_LEASES, Commands
 from harness.lock_relay import LockRelay
 from harness.proxy_process import TRUSTED, Proxy
-from harness.released import PREVIOUS, unpack
+from harness.released import RECENT, unpack
 from harness.timing import STALL_S, expect_within, hang_guard, is_latency_run
 
 SHORT_S = STALL_S  # This lease is meant to expire.
@@ -470,10 +470,11 @@ def security(_, steps):
 
 
 def previous_release(current, steps):
-    with Cell(binary=unpack(PREVIOUS, current.directory / PREVIOUS), settings=SHORT_LEASES) as cell:
-        cell.begin()
-        for scene in files, fencing, lost_replies, overwritten_creation, paused_holder, recreated_file:
-            play(scene, DIRECT, cell, steps)
+    for release in RECENT:
+        with Cell(binary=unpack(release, current.directory / release), settings=SHORT_LEASES) as cell:
+            cell.begin()
+            for scene in files, fencing, lost_replies, overwritten_creation, paused_holder, recreated_file:
+                play(scene, DIRECT, cell, steps)
 
 
 def main():

@@ -15,7 +15,7 @@ from harness.children import child
 from harness.commands import conclave
 from harness.curator_probe import curator
 from harness.kazoo_clients import Kazoo, started
-from harness.released import COMMITS, PREVIOUS, unpack
+from harness.released import COMMITS, RECENT, unpack
 from harness.superuser import AS_SUPER, SUPER_DIGEST
 from harness.timing import election_toml
 
@@ -113,9 +113,14 @@ def standalone():
 
 
 def upgrade():
-    """An upgraded replica serves Curator under a master of the previous release, whose commands still work."""
+    for release in RECENT:
+        upgrade_from(release)
+
+
+def upgrade_from(release):
+    """An upgraded replica serves Curator under a master of the earlier release, whose commands still work."""
     with TomlCell() as cell:
-        cell.binary = old = unpack(PREVIOUS, cell.directory / "previous")
+        cell.binary = old = unpack(release, cell.directory / "previous")
         start_two(cell)
         subprocess.run([old, *adding(cell)], check=True)
         master = cell.wait_serving()

@@ -17,6 +17,8 @@ from harness.python_client import conclave
 from harness.released import RELEASES, unpack
 from harness.timing import is_latency_run
 
+WITHOUT_TTL_AND_EVICT = ("c20c01e", "6440b4b7", "e81863dc", "6f3f721e")  # the releases before 0.3.0
+
 
 def hold(servers, path, *options, binary=None):
     holder = Program([binary or conclave_binary(), "lock", path, "--servers", servers, *options, "--",
@@ -119,8 +121,9 @@ def releases():
                 commands = Commands(cell)
                 with hold(cell.chubby_hosts(), "/old", binary=old) as released, \
                         hold(cell.chubby_hosts(), "/new", "--ttl", "30s") as current:
-                    current.until_error("ignores --ttl")
-                    commands.refused(1, "older release", "evict", "/old")
+                    if release in WITHOUT_TTL_AND_EVICT:
+                        current.until_error("ignores --ttl")
+                        commands.refused(1, "older release", "evict", "/old")
                     commands.good("lock", "/hourly", "--once-per", "1h", "--", "true")
                     time.sleep(LEASE_S)
                     for number in cell.replicas:

@@ -25,6 +25,7 @@ from harness.released import PREVIOUS, unpack
 from harness.superuser import AS_SUPER, SUPER_DIGEST
 from harness.timing import hang_guard
 
+FORMAT_1, FORMAT_2 = "e81863dc", "6f3f721e"  # the last releases with these data formats
 SETTINGS = {"reconfigEnabled": "true", "DigestAuthenticationProvider.superDigest": SUPER_DIGEST, "snapCount": 100,
             "conclave.storage.snapshot_share_percent": 0}
 
@@ -77,8 +78,10 @@ class Writer(threading.Thread):
             time.sleep(0.005)
 
 
-def there_and_back(release):
-    with MixedCell(release) as cell, contextlib.ExitStack() as cleanup:
+@contextlib.contextmanager
+def old_cell_under_writes(cell):
+    """Starts the earlier release, and yields the writers. No acknowledged write may be lost at the end."""
+    with contextlib.ExitStack() as cleanup:
         for number in cell.replicas:
             cell.launch(number, cell.old)
         cell.wait_open()
@@ -100,8 +103,35 @@ def there_and_back(release):
             writer.start()
             cleanup.callback(setattr, writer, "stopped", True)
 
+        yield writers
+
+        for writer in writers:
+            writer.stopped = True
+            writer.join()
+
+        client.sync("/w")
+        expect(writers[0].written <= set(map(int, client.get_children("/w"))), "nodes are lost")
+        expect(client.exists("/session"), "the session has ended")
+        expect(writers[1].written <= {int(base64.b64decode(one["key"])) for one in cell.api().keys()}, "keys are lost")
+
+
+def summary(writers):
+    return ", ".join(f"{len(writer.written)} {what} with pauses of up to {writer.longest_pause * 1000:.0f} ms"
+                     for writer, what in zip(writers, ("ZooKeeper writes", "etcd writes"))) + "; none lost"
+
+
+def previous_release_rolls_back():
+    with MixedCell(PREVIOUS) as cell, old_cell_under_writes(cell) as writers:
+        for program in cell.new, cell.old, cell.new:
+            cell.roll(program)
+    return summary(writers)
+
+
+def there_and_back(release):
+    with MixedCell(release) as cell, contextlib.ExitStack() as writing:
+        writers = writing.enter_context(old_cell_under_writes(cell))
         cell.roll(cell.new, (1, 2))
-        if release == PREVIOUS:
+        if release == FORMAT_2:
             run("member", "can-stop", 3, "--servers", cell.hosts(), "--timeout", DEADLINE_S)
             wait_for(lambda: "failures tolerated: 1" in cell.status(), DEADLINE_S, cell.status, 0.2)
         expect(subprocess.run([cell.old, "status", cell.hosts()], capture_output=True).returncode == 0, "old status")
@@ -111,7 +141,7 @@ def there_and_back(release):
         expect("rollback: possible" in cell.status(), cell.status)
         cell.roll(cell.new, (3,))
         expect("rollback: possible" in cell.status(), cell.status)
-        lacks_repair = release == "e81863dc"
+        lacks_repair = release == FORMAT_1
         said = run("repair", "enable", "--servers", cell.hosts(), *AS_SUPER, code=int(lacks_repair)).stderr
         expect(("upgrade finalize" in said) == lacks_repair, said)
         expect("upgrade finalize" in cell.add_imported_user().get("message", ""), "a bcrypt hash is stored too early")
@@ -126,14 +156,7 @@ def there_and_back(release):
         cell.finalize("--yes", at=[1])
         expect("rollback: not possible" in cell.status(), cell.status)
         expect("code" not in cell.add_imported_user(), "the finalized cell refuses a bcrypt hash")
-        for writer in writers:
-            writer.stopped = True
-            writer.join()
-
-        client.sync("/w")
-        expect(writers[0].written <= set(map(int, client.get_children("/w"))), "nodes are lost")
-        expect(client.exists("/session"), "the session has ended")
-        expect(writers[1].written <= {int(base64.b64decode(one["key"])) for one in cell.api().keys()}, "keys are lost")
+        writing.close()
 
         def left():
             return int(cell.api().call("lease/timetolive", ID=1)["TTL"])
@@ -143,8 +166,7 @@ def there_and_back(release):
         cell.start()
         cell.wait_open()
         expect(left() <= 597, "the finalized cell writes no checkpoints")
-        return ", ".join(f"{len(writer.written)} {what} with pauses of up to {writer.longest_pause * 1000:.0f} ms"
-                         for writer, what in zip(writers, ("ZooKeeper writes", "etcd writes"))) + "; none lost"
+        return summary(writers)
 
 
 def new_cell_refuses_the_old_release(release):
@@ -175,7 +197,7 @@ def new_cell_refuses_the_old_release(release):
 
 
 def import_warns_until_finalized():
-    with MixedCell(PREVIOUS) as cell, KeysCell(1) as source:
+    with MixedCell(FORMAT_2) as cell, KeysCell(1) as source:
         source.start()
         source.wait_open()
         source.api().call("auth/user/add", name="imported", hashedPassword=BCRYPT_OF_SECRET)
@@ -193,8 +215,8 @@ def import_warns_until_finalized():
 
 
 CASES = {f"{case.__name__}_{release}": functools.partial(case, release)
-         for case in (there_and_back, new_cell_refuses_the_old_release) for release in ("e81863dc", PREVIOUS)}
-CASES["import_warns_until_finalized"] = import_warns_until_finalized
+         for case in (there_and_back, new_cell_refuses_the_old_release) for release in (FORMAT_1, FORMAT_2)}
+CASES |= {case.__name__: case for case in (previous_release_rolls_back, import_warns_until_finalized)}
 
 if __name__ == "__main__":
     sys.exit(run_chosen(CASES, __doc__))
