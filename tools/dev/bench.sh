@@ -55,6 +55,10 @@ cmd_bench() {
       as_root "$PYTHON" -B "$ROOT/tests/applications/partial_failures.py" "${@:2}"
     return
   fi
+  if [[ ${1:-} == links ]]; then
+    setup_groups bench && build_preset release conclave && as_root "$PYTHON" -B "$ROOT/tools/bench/links.py" "${@:2}"
+    return
+  fi
   if [[ ${1:-} == images ]]; then
     setup_groups containers && build_image && as_root "$PYTHON" -B "$ROOT/tools/bench/images.py" "${@:2}"
     return

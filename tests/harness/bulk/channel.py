@@ -10,6 +10,8 @@ from collections.abc import Iterable, Iterator
 
 import hpack
 
+from harness.cell import HOST
+
 from .duplex import Duplex, sized
 
 DATA, HEADERS, RST_STREAM, SETTINGS, PING, GOAWAY, WINDOW_UPDATE = 0, 1, 3, 4, 6, 7, 8
@@ -45,8 +47,8 @@ class Stream:
 
 
 class Channel(Duplex):
-    def __init__(self, port: int, timeout_s: float = 60) -> None:
-        super().__init__(port, timeout_s)
+    def __init__(self, port: int, timeout_s: float = 60, host: str = HOST) -> None:
+        super().__init__(port, timeout_s, host)
         self.streams: dict[int, Stream] = {}
         self.sending: collections.deque[Stream] = collections.deque()
         self.next_number, self.window, self.consumed = 1, DEFAULT_WINDOW, 0

@@ -7,8 +7,8 @@ import struct
 from harness.cell import HOST
 
 
-def connect(port: int, timeout_s: float) -> socket.socket:
-    connection = socket.create_connection((HOST, port), timeout_s)
+def connect(port: int, timeout_s: float, host: str = HOST) -> socket.socket:
+    connection = socket.create_connection((host, port), timeout_s)
     connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
     return connection
 
@@ -19,8 +19,8 @@ def sized(data: bytes) -> bytes:
 
 
 class Duplex:
-    def __init__(self, port: int, timeout_s: float) -> None:
-        self.socket = connect(port, timeout_s)
+    def __init__(self, port: int, timeout_s: float, host: str = HOST) -> None:
+        self.socket = connect(port, timeout_s, host)
         self.socket.setblocking(False)
         self.timeout_s = timeout_s
         self.unsent, self.received = bytearray(), bytearray()
