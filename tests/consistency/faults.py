@@ -10,9 +10,14 @@ import time
 from collections.abc import Callable, Iterator
 
 from cluster import CLIENT_PORT, CLIENTS, LEASE_MS, PEER_PORT, SERVERS, Cluster, Service
+from harness.links import Link
 from harness.network import address, between, run
 
 Pairs = list[tuple[int, int]]
+
+SLOW_LINK = "slow-link"  # This fault needs a LinkNetwork.
+LINK_FAULTS = {"mbit_per_s": [0.1, 0.5, 2, 20], "round_trip_ms": [20, 100, 400, 1500], "loss_percent": [1, 5, 20],
+               "packet_bytes_max": [200, 576, 1400]}
 
 
 class Stuck(Exception):
@@ -73,6 +78,13 @@ class Nemesis:
         with self.cluster.network.dropping(between(some, everything), percent):
             self.note("loss", f"{percent} % at {some}")
             self.last()
+
+    def slow_link(self) -> None:
+        machines = self.rng.choice([self.machines()[:1]] * 2 + [[self.rng.choice(CLIENTS)], list(SERVERS)])
+        link = bad_link(self.rng)
+        with self.cluster.network.impaired(machines, link):
+            self.note(SLOW_LINK, f"{link} at {machines}")
+            self.over.wait(self.rng.uniform(1, 10))
 
     def reset(self) -> None:
         machine = self.machines()[0]
@@ -243,6 +255,12 @@ def member(machine: int, number: int) -> str:
     return f"{number}={address(machine)}:{PEER_PORT};{address(machine)}:{CLIENT_PORT}"
 
 
+def bad_link(rng: random.Random) -> Link:
+    """Returns a link with one or more of the faults, and with a short or a long queue."""
+    names = rng.sample(list(LINK_FAULTS), rng.choice([1, 1, 2, 3, 4]))
+    return Link(queue_ms=rng.choice([100, 2000]), **{name: rng.choice(LINK_FAULTS[name]) for name in names})
+
+
 def split(machines: list[int], count: int, rng: random.Random) -> Pairs:
     """Each client machine is on one side, or reaches both."""
     sides: list[list[int]] = [machines[:count], machines[count:], []]
@@ -274,6 +292,7 @@ SHAPES: dict[str, Callable[[list[int], random.Random], Pairs]] = {
 FAULTS: dict[str, Callable[[Nemesis], None]] = {
     "partition": Nemesis.partition,
     "loss": Nemesis.loss,
+    SLOW_LINK: Nemesis.slow_link,
     "reset": Nemesis.reset,
     "pause": Nemesis.pause,
     "kill": Nemesis.kill,

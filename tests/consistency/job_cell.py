@@ -11,7 +11,8 @@ from faults import Stuck
 from harness.beats import Beats, Tenure
 from harness.client_programs import CLASS_PATH, JAVA
 from harness.drivers import DIRECT, driver_command
-from harness.network import Network, address
+from harness.links import LinkNetwork
+from harness.network import address
 from history import History
 
 REPLICAS = [1, 2, 3]
@@ -40,7 +41,7 @@ class JobCell(Cluster):
 
     def __init__(self, directory: pathlib.Path, program: pathlib.Path, job: pathlib.Path, engine: str,
                  config_format: str) -> None:
-        super().__init__(Network([*REPLICAS, *CLIENTS]), History({}), directory, program, {})
+        super().__init__(LinkNetwork([*REPLICAS, *CLIENTS]), History({}), directory, program, {})
         self.engine = engine
         self.config_format = config_format
         self.config_option = "--config" if config_format == "toml" else "--zoo-cfg"

@@ -7,7 +7,7 @@ import signal
 from collections.abc import Callable, Iterator
 from typing import NamedTuple
 
-from faults import SHAPES
+from faults import SHAPES, bad_link
 from harness.network import between
 from job_cell import LIBRARY, REPLICA_OF, REPLICAS, SIGNALLED, WRAPPERS, JobCell
 
@@ -35,6 +35,20 @@ def partition(cell: JobCell, rng: random.Random) -> Iterator[object]:
     shape, replicas = rng.choice(sorted(SHAPES)), rng.sample(REPLICAS, len(REPLICAS))
     with cell.network.dropping(SHAPES[shape](replicas, rng)):
         yield f"{shape} of {replicas}"
+
+
+@contextlib.contextmanager
+def slow_replicas(cell: JobCell, rng: random.Random) -> Iterator[object]:
+    replicas = rng.choice([[cell.master() or rng.choice(REPLICAS)], [rng.choice(REPLICAS)], REPLICAS])
+    with cell.network.impaired(replicas, link := bad_link(rng)):
+        yield f"{link} at {replicas}"
+
+
+@contextlib.contextmanager
+def slow_holders(cell: JobCell, rng: random.Random) -> Iterator[object]:
+    machines = sorted({int(cell.holder(name).holder) for name in SIGNALLED})
+    with cell.network.impaired(machines, link := bad_link(rng)):
+        yield f"{link} at {machines}"
 
 
 @contextlib.contextmanager
@@ -70,6 +84,8 @@ FAULTS = {
     "cut-holder": Fault(functools.partial(cut_holder, names=WRAPPERS), [*WRAPPERS, "curator"]),
     "cut-leader": Fault(functools.partial(cut_holder, names=[LIBRARY]), [LIBRARY]),
     "partition": Fault(partition, []),
+    "slow-replica": Fault(slow_replicas, []),
+    "slow-holder": Fault(slow_holders, []),
     "kill-replica": Fault(functools.partial(fail_replicas, how=JobCell.down), []),
     "pause-replica": Fault(functools.partial(fail_replicas, how=JobCell.paused), []),
     **{number.name.lower(): Fault(functools.partial(signal_holders, number=number), SIGNALLED)

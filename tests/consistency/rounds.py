@@ -14,7 +14,7 @@ from checks import judge
 from cluster import CLIENTS, ETCD_PORT, Cluster
 from direct_client import DirectClient
 from etcd_client import EtcdClient, EtcdWatcher
-from faults import UPGRADE, Nemesis, Stuck
+from faults import SLOW_LINK, UPGRADE, Nemesis, Stuck
 from harness.drivers import DIRECT
 from harness.network import Network
 from history import History, Op
@@ -183,5 +183,6 @@ class Round:
             release = self.history.begin(Op("release", self.plan.old.name))
             threads.append(self.thread(partial(upgrade, nemesis(), release)))
         kinds = [kind for kind in self.plan.faults if kind != UPGRADE]
-        kinds += [kind for kind in ("partition", "partition", "gateway") if kind in kinds]  # they have many shapes
+        # These kinds have many shapes, so they are drawn more often.
+        kinds += [kind for kind in ("partition", "partition", "gateway", SLOW_LINK) if kind in kinds]
         return threads + [self.thread(partial(nemesis().work, kinds)) for _ in range(self.plan.at_once)]
