@@ -135,6 +135,12 @@ class JournalImpl final : public Journal {
     return out;
   }
 
+  JournalExtent extent() const override {
+    JournalExtent out{.segments = {position_.segments.begin(), position_.segments.end()}, .end_sequence = durable_end_};
+    out.segments.back().size = position_.offset;
+    return out;
+  }
+
  private:
   // One at a time, the oldest first: appends go between.
   void recycle_next() {
@@ -238,7 +244,8 @@ class JournalImpl final : public Journal {
                                             .segment_bytes = size,
                                             .last_before = position_.last()};
       job.write.segment_bytes = size;
-      position_.segments.push_back({.number = number, .size = size});
+      position_.segments.push_back(
+          {.number = number, .size = size, .last = {}, .first_sequence = position_.next_sequence});
       position_.offset = kSegmentHeaderBytes;
     }
     LiveSegment& segment = position_.segments.back();
@@ -267,6 +274,7 @@ class JournalImpl final : public Journal {
       return;
     }
     in_flight_ = is_rolling_ = false;
+    durable_end_ = position_.next_sequence;
     if (job->write.new_segment) {
       release(released_);  // the one before was in use when it was asked for
       change_pool([in_use = position_.segments.size()](JournalDisk& disk) { return disk.remove_surplus(in_use); },
@@ -340,6 +348,7 @@ class JournalImpl final : public Journal {
   const JournalOptions options_;
   const std::shared_ptr<JournalDisk> disk_;
   Position position_;
+  uint64_t durable_end_ = position_.next_sequence;
   const std::shared_ptr<JournalImpl*> self_;  // null once *this is gone: completions check it
   std::deque<std::shared_ptr<Job>> waiting_;
   std::vector<std::shared_ptr<Job>> idle_;  // empty ones, kept for their memory: one fills while another is written

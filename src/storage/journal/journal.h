@@ -75,6 +75,19 @@ struct JournalHoldings {
   uint64_t bytes_waiting = 0;  // appended, and neither written nor being written
 };
 
+struct LiveSegment {
+  uint64_t number = 0;
+  uint64_t size = 0;
+  Index last;  // highest index that it may hold
+  uint64_t first_sequence = 0;
+};
+
+// The part of the journal that is durable, for a JournalCursor.
+struct JournalExtent {
+  std::vector<LiveSegment> segments;  // The oldest comes first, and the size of the newest is what is used of it.
+  uint64_t end_sequence = 0;          // All batches before this one are durable.
+};
+
 class Journal {
  public:
   // What recovery found. `recovered.snapshot_*` are left for the caller to fill from the snapshot store.
@@ -109,6 +122,7 @@ class Journal {
   virtual JournalFigures figures() const = 0;
   virtual JournalHoldings holdings() const = 0;
   virtual JournalUsage usage() const = 0;
+  virtual JournalExtent extent() const = 0;
 };
 
 }  // namespace conclave::storage

@@ -46,7 +46,7 @@ Result<> check_owner(const RecoveredJournal& recovered, const std::string& direc
 Result<Position> begin_segment(JournalDisk& disk, const RecoveredJournal& recovered, const JournalOptions& options) {
   Position position;
   for (const RecoveredSegment& segment : recovered.segments) {
-    position.segments.push_back({segment.number, segment.size, segment.last});
+    position.segments.push_back({segment.number, segment.size, segment.last, segment.header.first_sequence});
   }
   position.hard_state = recovered.hard_state;
   position.recent = recovered.recent;
@@ -104,7 +104,8 @@ Result<Position> begin_segment(JournalDisk& disk, const RecoveredJournal& recove
     if (auto ok = disk.cut(previous, used); !ok) return std::unexpected(ok.error());
     position.segments.back().size = used;
   }
-  position.segments.push_back({.number = number, .size = size, .last = batch.touched().last});
+  position.segments.push_back(
+      {.number = number, .size = size, .last = batch.touched().last, .first_sequence = first_sequence});
   position.offset = kSegmentHeaderBytes + bytes;
   position.next_sequence = first_sequence + 1;
   return position;

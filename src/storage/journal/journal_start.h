@@ -13,12 +13,6 @@
 
 namespace conclave::storage {
 
-struct LiveSegment {
-  uint64_t number = 0;
-  uint64_t size = 0;
-  Index last;  // highest index that it may hold
-};
-
 // Where writing goes on, as open() leaves it.
 struct Position {
   std::deque<LiveSegment> segments;
