@@ -14,6 +14,7 @@
 #include "server/parts.h"
 #include "server/process/service_manager.h"
 #include "server/replica/foreign_data.h"
+#include "server/replica/own_name.h"
 #include "server/site/marks.h"
 
 namespace conclave::server {
@@ -121,6 +122,7 @@ ServerExit run_server(const Configuration& configuration, process::Process& proc
     cannot_start(Error{ErrorKind::invalid_argument, left_behind});
     return ServerExit::superseded;
   }
+  if (!configuration.self().peer_addresses.empty()) wait_for_own_names(ports_of(configuration), manager);
   if (const auto started = process.start(world_options(configuration)); !started) return cannot_start(started.error());
   Server server(configuration, process, manager);
   if (const auto started = server.start(); !started) return cannot_start(started.error());
