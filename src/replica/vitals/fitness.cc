@@ -20,10 +20,10 @@ Ailment Fitness::diagnose(const Symptoms& symptoms) const {
 
 void Fitness::sample(const Symptoms& symptoms, Duration elapsed) {
   const auto count = [elapsed](Duration* time, bool holds) { *time = holds ? *time + elapsed : Duration{0}; };
-  const bool is_behind = symptoms.applied < symptoms.cell_committed;
   applying_.sample(symptoms.has_work_to_apply, symptoms.applied.value + symptoms.blocking_snapshot.value_or(0),
                    elapsed);
-  following_.sample(is_behind, symptoms.applied.value, elapsed);
+  count(&behind_for_, symptoms.applied < next_to_apply_);
+  if (symptoms.applied >= next_to_apply_) next_to_apply_ = symptoms.cell_committed;
   count(&full_for_, symptoms.is_disk_full);
   const std::optional<Duration> others = symptoms.sync_time_of_others;
   count(&others_healthy_for_, others && *others <= std::max(timeout_, symptoms.journal_disk.recent() / 4));
@@ -31,11 +31,10 @@ void Fitness::sample(const Symptoms& symptoms, Duration elapsed) {
   const Ailment found = diagnose(symptoms);
   count(&calm_for_, found == Ailment::none);
   if (found != Ailment::none || !gives_way() || calm_for_ >= timeout_ * 3) ailment_ = found;
-  count(&ailing_for_, gives_way());
   is_stuck_ = found != Ailment::none && (found != Ailment::disk_full || symptoms.journal_disk.current() >= timeout_);
 
   if (ailment_ != Ailment::none) goal_ = symptoms.cell_committed;
-  if (found != Ailment::none && (following_.current() >= timeout_ || ailing_for_ >= timeout_ * 4)) {
+  if (found != Ailment::none && behind_for_ >= timeout_) {
     is_withdrawn_ = true;
   } else if (!gives_way() && symptoms.applied >= goal_) {
     is_withdrawn_ = false;

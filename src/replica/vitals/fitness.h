@@ -6,8 +6,8 @@
 //   V2  A replica gives way only to a quorum of other voters that has been healthy for T. A problem that all replicas
 //       share therefore moves neither the mastership nor any client.
 //   V3  A replica that has given way returns after 3 T without a symptom, and serves only when it has caught up.
-//   V4  A failed replica keeps its clients for 4 T, unless its data is frozen. Some programs restart when they lose
-//       their connection, and a short stall should not cost them that.
+//   V4  A failed replica keeps its clients for as long as its data is current, that is, while it has applied what was
+//       committed T ago. Some programs restart when they lose their connection, and that would gain them nothing.
 #pragma once
 
 #include <optional>
@@ -50,8 +50,10 @@ class Fitness {
   Ailment diagnose(const Symptoms& symptoms) const;
 
   const Duration timeout_;
-  Stall applying_, following_;
-  Duration full_for_{0}, others_healthy_for_{0}, ailing_for_{0}, calm_for_{0};
+  Stall applying_;
+  Duration full_for_{0}, others_healthy_for_{0}, calm_for_{0};
+  Index next_to_apply_;  // The replica has known for `behind_for_` that this much is committed.
+  Duration behind_for_{0};
   Ailment ailment_ = Ailment::none;
   bool is_stuck_ = false;
   bool is_withdrawn_ = false;

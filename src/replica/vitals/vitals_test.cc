@@ -60,16 +60,29 @@ TEST_P(SickReplica, AnIdleMasterNoticesItsHungDisk) {
   EXPECT_TRUE(master_changes_within(Duration::seconds(3)));
 }
 
-TEST_P(SickReplica, AFollowerWithAHungDiskStopsServingAndReturns) {
+TEST_P(SickReplica, AFollowerWithAHungDiskServesUntilItsDataIsStaleAndReturns) {
   const ReplicaId sick = cell.follower();
   disk(sick).stall();
-  write_for(Duration::seconds(6));
-  EXPECT_FALSE(cell.at(sick).serving());
+  write_for(Duration::seconds(10));
+  EXPECT_TRUE(cell.at(sick).serving());
   EXPECT_FALSE(cell.at(first).hand_over(sick));
+  // The master sends only so much that is not synced.
+  for (int i = 0; i < 70; ++i) ASSERT_EQ(write(set("/a", std::string(1'000'000, 'v'))), Code::ok);
+  write_for(Duration::millis(1500));
+  EXPECT_FALSE(cell.at(sick).serving());
   disk(sick).release();
   write_for(Duration::seconds(6));
   EXPECT_TRUE(cell.at(sick).serving());
   EXPECT_TRUE(cell.at(first).hand_over(sick));
+}
+
+TEST_P(SickReplica, AFollowerWithSlowSyncsKeepsServing) {
+  const ReplicaId sick = cell.follower();
+  set_sync_time(sick, Duration::millis(1200));
+  for (int i = 0; i < 100; ++i) {
+    write_for(Duration::millis(100));
+    ASSERT_TRUE(cell.at(sick).serving());
+  }
 }
 
 TEST_P(SickReplica, ProblemsOfAllDisksMoveNothing) {
@@ -131,7 +144,7 @@ TEST_P(SickReplica, AFollowerWhoseDiskIsTooSmallKeepsSpaceForASmallerSnapshot) {
   for (int i = 0; i < 220; ++i, cell.world.run_for(Duration::millis(50)))
     ASSERT_EQ(write(create("/" + std::to_string(i), noise())), Code::ok);
   cell.world.run_for(Duration::seconds(6));
-  EXPECT_FALSE(cell.at(small).serving());
+  EXPECT_FALSE(cell.at(first).hand_over(small));
   EXPECT_GT(disk(small).free_bytes(), (8U << 20) / 5);
 }
 
@@ -141,7 +154,9 @@ TEST_P(SickReplica, OneFullDiskStopsNeitherTheCellNorItsReplica) {
   for (int i = 0; i < 100; ++i, cell.world.run_for(Duration::millis(50)))
     ASSERT_EQ(write(set("/a", noise())), Code::ok);
   write_for(Duration::seconds(6));
-  EXPECT_FALSE(cell.at(sick).serving());
+  EXPECT_FALSE(cell.at(first).hand_over(sick));
+  EXPECT_TRUE(cell.at(sick).serving());
+  EXPECT_GE(cell.at(sick).status().applied + 1, cell.at(first).status().applied);
   disk(sick).options().capacity_bytes = 1 << 30;
   write_for(Duration::seconds(10));
   EXPECT_FALSE(cell.process(sick).fatal);

@@ -1,10 +1,11 @@
 // Checks a cell against the true state of its disks and links, once no fault has begun or ended for 15 s. One thread.
 //
 //   progress   While a majority of the voters is healthy and connected, all clients' writes are answered, no replica
-//              with a failed disk serves, and a spare replaces it.
+//              with a failed disk serves data that is more than 3 s old, and a spare replaces it.
 //   diagnosis  The module `health` names every injected fault with its replica, and names nothing else.
 #pragma once
 
+#include <map>
 #include <optional>
 
 #include "health/cause.h"
@@ -33,6 +34,7 @@ class HealthChecks {
   const Nemesis& nemesis_;
   std::optional<uint64_t> changes_;
   Instant next_check_{0};
+  std::map<Instant, Index> committed_;  // of the last 3 s
 };
 
 }  // namespace conclave::sim
