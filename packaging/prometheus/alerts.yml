@@ -20,16 +20,26 @@ groups:
       - alert: ConclaveReplicaFailed
         expr: >-
           max by (job, replica, cause, peer)
-          (conclave_problem{cause!~"behind|disk_low|disk_slow|memory_low|no_lock_service"}) > 0
+          (conclave_problem{cause!~"behind|disk_low|disk_slow|link_slow|memory_low|no_lock_service"}) > 0
         for: 2m
         labels: {severity: warning}
         annotations:
           summary: "Replica {{ $labels.replica }} of {{ $labels.job }} has the problem {{ $labels.cause }}."
           description: Run `conclave doctor`, which names the fix.
+      # A replica that keeps reconnecting has no single cause for long enough.
+      - alert: ConclaveReplicaFlapping
+        expr: >-
+          count_over_time((max by (job, replica)
+          (conclave_problem{cause!~"behind|disk_low|disk_slow|link_slow|memory_low|no_lock_service"}) > 0)[10m:1m]) >= 5
+          unless on (job, replica) count_over_time(ALERTS{alertname="ConclaveReplicaFailed",alertstate="firing"}[10m])
+        labels: {severity: warning}
+        annotations:
+          summary: "Replica {{ $labels.replica }} of {{ $labels.job }} has had problems for 5 of the last 10 minutes."
+          description: Run `conclave doctor`, and check the replica's log and its links.
       - alert: ConclaveReplicaDegraded
         expr: >-
           max by (job, replica, cause)
-          (conclave_problem{cause=~"behind|disk_low|disk_slow|memory_low|no_lock_service"}) > 0
+          (conclave_problem{cause=~"behind|disk_low|disk_slow|link_slow|memory_low|no_lock_service"}) > 0
         for: 15m
         labels: {severity: warning}
         annotations:

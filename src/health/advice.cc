@@ -78,6 +78,10 @@ Finding corruption_advice(const Problem& problem) {
           "Start all replicas, and enable digests.heal, so that a majority can replace a corrupt state."};
 }
 
+const admin::Member& link_of(const Problem& problem) {
+  return *problem.report->status.find(problem.peer);
+}
+
 Finding advice_by_cause(const Problem& problem, const CellReport& cell) {
   const std::string summary = summary_of(problem);
   switch (problem.cause) {
@@ -104,6 +108,19 @@ Finding advice_by_cause(const Problem& problem, const CellReport& cell) {
     case Cause::unreachable:
     case Cause::not_serving:
       return absence_advice(problem);
+    case Cause::name_resolution:
+      return {"dns", !cell.healthy(), summary + ": " + link_of(problem).resolver_error.value_or(""),
+              "Check the name servers in /etc/resolv.conf on that machine, and the DNS record of the name. The replica "
+              "keeps trying the last address that it has resolved."};
+    case Cause::link_stalls:
+      return {"link", !cell.healthy(), summary + " with data in flight, although they open",
+              "The link probably drops large packets. Check the MTU of tunnels and interfaces on the path, for example "
+              "with `ping -M do -s 1472`, and check for packet loss."};
+    case Cause::link_slow:
+      return {"link", false,
+              fmt::format("{}: it carries {:.1f} Mbit/s", summary,
+                          static_cast<double>(link_of(problem).saturated_bytes_per_second.value_or(0)) * 8 / 1e6),
+              "If that replica is catching up, wait for it. Otherwise write less, or give the link more bandwidth."};
     case Cause::link_down:
       return {"link", false, summary,
               "Check firewalls, routes and certificates between their peer ports, in both directions. An election may "

@@ -155,6 +155,22 @@ TEST_F(DoctorTest, AnOlderMasterStillShowsThatAVoterIsMissing) {
   EXPECT_THAT(findings(), ElementsAre("member: only 2 of 3 voters are up"));
 }
 
+TEST(Doctor, NamesAResolverOrALinkThatIsTheCause) {
+  TestReports reports(3);
+  CellReport cell = reports.all();
+  cell.replicas[2].status.serves = false;
+  cell.replicas[2].status.members[0].resolver_error = "resolve h1: no answer for 5 s";
+  cell.replicas[0].status.members[1].stalled_connections = 2;
+  cell.replicas[0].status.members[2].saturated_bytes_per_second = 250'000;
+  std::vector<std::string> texts;
+  for (const Finding& one : diagnose(cell, 0)) texts.push_back(one.problem);
+  EXPECT_THAT(
+      texts, testing::IsSupersetOf(
+                 {"replica 3 cannot resolve the name of replica 1: resolve h1: no answer for 5 s",
+                  "the connections from replica 1 to replica 2 keep timing out with data in flight, although they open",
+                  "the link from replica 1 to replica 3 is saturated: it carries 2.0 Mbit/s"}));
+}
+
 TEST(Doctor, AConfigurationWithoutMostVotersCouldBootstrapASecondCell) {
   CellReport cell = TestReports(3).all();
   const auto warnings = [&cell] { return std::ranges::count(diagnose(cell, 0), "settings", &Finding::check); };

@@ -34,6 +34,12 @@ CauseWords words_of(Cause cause) {
       return {"lost_disk", "{0} has lost its disk"};
     case Cause::waiting:
       return {"waiting", "{0} does not take part in the cell yet"};
+    case Cause::name_resolution:
+      return {"name_resolution", "{0} cannot resolve the name of replica {1}"};
+    case Cause::link_stalls:
+      return {"link_stalls", "the connections from {0} to replica {1} keep timing out"};
+    case Cause::link_slow:
+      return {"link_slow", "the link from {0} to replica {1} is saturated"};
     case Cause::unreachable:
       return {"unreachable", "the other replicas have no contact with {0}"};
     case Cause::not_serving:
@@ -90,6 +96,18 @@ class ProblemList {
     }
   }
 
+  // A replica without a master knows best why it cannot reach the others.
+  void check_links(const ReplicaReport& report) {
+    for (const admin::Member& peer : report.status.members) {
+      if (peer.resolver_error) add(Cause::name_resolution, {.report = &report}, peer.id);
+      if (peer.stalled_connections) {
+        add(Cause::link_stalls, {.report = &report}, peer.id);
+      } else if (peer.saturated_bytes_per_second.value_or(0) > 0 && peer.link == admin::Link::up) {
+        add(Cause::link_slow, {.report = &report}, peer.id);
+      }
+    }
+  }
+
   void check_replica(const ReplicaReport& report) {
     const Seat seat{.report = &report};
     const admin::ReplicaStatus& status = report.status;
@@ -131,6 +149,7 @@ std::vector<Problem> problems_of(const CellReport& cell) {
   const std::vector<Seat> roll = roll_of(cell);
   for (const Seat& seat : roll) list.check_member(seat, roll);
   for (const ReplicaReport& replica : cell.replicas) {
+    list.check_links(replica);
     if (replica.works()) list.check_replica(replica);
   }
   return std::move(list).sorted();

@@ -69,6 +69,14 @@ def scenario(samples, firing, **changed):
                                   "exp_samples": wanted}]}
 
 
+def flapping(unreachable, link_down, firing):
+    """Repeats the samples of two causes. In each pattern, _ means that the replica does not have that problem."""
+    series = [{"series": f'conclave_problem{{job="conclave",replica="3",cause="{cause}"}}',
+               "values": " ".join([pattern.replace("_", "stale")] * 25)}
+              for cause, pattern in (("unreachable", unreachable), ("link_down", link_down))]
+    return scenario([], firing) | {"input_series": series}
+
+
 def promtool(*arguments):
     done = subprocess.run([promtool_program(), *map(str, arguments)], capture_output=True, text=True, check=False)
     expect(done.returncode == 0, done.stdout + done.stderr)
@@ -93,10 +101,13 @@ def rules():
         scenarios.append(scenario([*samples, ("conclave_build_info", 'build="other"', 1)], "ConclaveUpgradeUnfinished"))
         degraded = [("conclave_problem", 'replica="2",cause="disk_low"', 1)]
         scenarios.append(scenario(degraded, "ConclaveReplicaDegraded", conclave_problem=1))
+        scenarios += [flapping("1 _ _", "_ 1 _", "ConclaveReplicaFlapping"),
+                      flapping("1 _ _ _ _ _", "_ _ _ 1 _ _", None)]
         tests = cell.directory / "tests.yml"
         tests.write_text(json.dumps({"rule_files": [str(RULES)], "tests": scenarios}))
         promtool("test", "rules", tests)
-    tested = {alert for alert, _, _ in FAULTS} | {"ConclaveUpgradeUnfinished", "ConclaveReplicaDegraded"}
+    tested = {alert for alert, _, _ in FAULTS} | {"ConclaveUpgradeUnfinished", "ConclaveReplicaDegraded",
+                                                  "ConclaveReplicaFlapping"}
     expect(tested == set(ALERTS), "an alert has no test")
 
 

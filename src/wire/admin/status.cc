@@ -51,6 +51,9 @@ void fields(Is<Member> auto& of, auto& field) {
   field("link", of.link);
   field("progress", of.progress);
   field("has_lost_disk", of.has_lost_disk);
+  field("resolver_error", of.resolver_error);
+  field("stalled_connections", of.stalled_connections);
+  field("saturated_bytes_per_second", of.saturated_bytes_per_second);
   field("acknowledged", of.acknowledged);
   field("is_behind", of.is_behind);
 }

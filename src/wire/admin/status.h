@@ -52,6 +52,10 @@ struct Member {
   std::optional<Link> link = {};
   std::optional<Progress> progress = {};
   bool has_lost_disk = false;
+  // The reporting replica has these troubles with its link to the member.
+  std::optional<std::string> resolver_error = {};
+  std::optional<uint64_t> stalled_connections = {};
+  std::optional<uint64_t> saturated_bytes_per_second = {};
   // Only a master reports these two.
   std::optional<uint64_t> acknowledged = {};  // It is empty unless the member follows.
   bool is_behind = false;
