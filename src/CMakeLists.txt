@@ -2,7 +2,7 @@
 conclave_make_precompiled()
 
 conclave_module(base LIBS fmt::fmt conclave::xxhash)
-conclave_module(env DEPS base TEST_DEPS sim/world)
+conclave_module(env PLANTED link/name_cache.cc link/peer_lanes.cc DEPS base TEST_DEPS sim/world)
 conclave_module(consensus/api DEPS base)
 
 file(GLOB_RECURSE module_files CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} CMakeLists.txt)

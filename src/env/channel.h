@@ -1,5 +1,5 @@
 // Messages between replicas have a channel for each subject, with its own message types and version. All channels of
-// two replicas share one connection, so messages on different channels arrive in the order in which they were sent.
+// two replicas share one connection, so the order of messages depends on their lane (peers.h), not on their channel.
 //
 // The second byte of a frame is the type of its message, which determines the channel. The first release had the types
 // 0 to 8; each channel has sixteen more. Replicas log and ignore an unknown type, so a new one is sent only to those

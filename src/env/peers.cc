@@ -20,6 +20,12 @@ void PeerNetwork::tell_down(ReplicaId peer) const {
   }
 }
 
+void PeerNetwork::tell_activity(ReplicaId peer, LinkActivity activity) const {
+  for (PeerReceiver* const receiver : receivers_) {
+    if (receiver != nullptr) receiver->on_peer_activity(peer, activity);
+  }
+}
+
 Bytes PeerNetwork::credentials_for(ReplicaId peer) const {
   return admission_ == nullptr ? Bytes() : admission_->credentials_for(peer);
 }

@@ -1,12 +1,14 @@
-// Messages between the replicas of one cell. Between two replicas that are both up and connected, frames arrive in the
-// order sent, complete and verified (checksum per frame), at most once; when a connection breaks, any suffix may be
-// lost, and the receiver is notified. Loop thread only.
+// Messages between the replicas of one cell. Between two replicas that are both up and connected, frames arrive
+// complete and verified (checksum per frame), at most once, and in the order that PeerLane describes. When a connection
+// breaks, any suffix may be lost, and the receiver is notified. Loop thread only.
 #pragma once
 
 #include <array>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
+#include <utility>
 
 #include "base/bytes.h"
 #include "base/codec/data_format.h"
@@ -37,6 +39,31 @@ enum PeerFeature : uint64_t {
   kReadsFormat2 = 1024,        // reads DataFormat::v2
   kReadsFormat3 = 2048,        // reads DataFormat::v3
   kSendsVitals = 4096,         // uses the channel `health`, and reports a typed status
+  kSplitsFrames = 8192,        // sends frames by lane and in pieces (link/peer_lanes.h)
+  kPullsRanges = 16384,        // asks for ranges of a snapshot, and reports that it is busy with one
+  kHearsSuspicions = 32768,    // takes the message `suspicion` from a master that hands over to it
+};
+
+// A frame overtakes those of later lanes. With a peer that lacks kSplitsFrames, all frames keep their order.
+enum class PeerLane : uint8_t {
+  urgent,      // Heartbeats, votes and reports. A short one may overtake a long one.
+  ordered,     // Log entries, requests and their answers.
+  background,  // Snapshots.
+};
+constexpr size_t kPeerLanes = 3;
+
+// Shows that a connection works while a long frame is in flight.
+enum class LinkActivity : uint8_t {
+  receiving,          // A part of some frame has arrived from the peer.
+  receiving_ordered,  // The same, and the frame is known to be of the lane `ordered`.
+  delivering,         // The peer's process has read a part of what it was sent.
+};
+
+// What the transport knows about a link that does not work well.
+struct LinkTrouble {
+  std::string resolver = {};  // The peer is not connected, and the look-up of its name fails or is slow.
+  uint32_t stalls = 0;        // So many connections in a row have timed out with data in flight.
+  std::optional<uint64_t> saturated_bytes_per_second = {};  // Frames have been waiting for the link for seconds.
 };
 
 // Returns the newest data format that a replica with these features can read.
@@ -54,6 +81,7 @@ class PeerReceiver {
   virtual void on_peer_up(ReplicaId /*peer*/) {}
   // The connection broke or was refused: a hint that the peer may be gone, not a verdict.
   virtual void on_peer_down(ReplicaId /*peer*/) {}
+  virtual void on_peer_activity(ReplicaId /*peer*/, LinkActivity /*activity*/) {}
 };
 
 // Takes part in the handshake with every peer. The network carries the credentials without reading them.
@@ -82,7 +110,10 @@ class PeerNetwork {
   virtual void start() = 0;
   // Queues a frame; dropped if the peer is not connected or its queue is over its bound. What is sent during one turn
   // of the loop leaves in one system call.
-  virtual void send(ReplicaId to, Bytes frame) = 0;
+  void send(ReplicaId to, Bytes frame, PeerLane lane = PeerLane::ordered) { transmit(to, std::move(frame), lane); }
+  // Returns how much waits in this lane, and would be overtaken by a frame of an earlier lane.
+  virtual size_t queued_bytes(ReplicaId /*peer*/, PeerLane /*lane*/) const { return 0; }
+  virtual LinkTrouble trouble(ReplicaId /*peer*/) const { return {}; }
   virtual bool connected(ReplicaId peer) const = 0;
   // Closes the connection to the peer, which is then tried again like a broken one. May call on_peer_down.
   virtual void disconnect(ReplicaId /*peer*/) {}
@@ -90,9 +121,11 @@ class PeerNetwork {
   virtual uint64_t features(ReplicaId /*peer*/) const { return ~uint64_t{0}; }
 
  protected:
+  virtual void transmit(ReplicaId to, Bytes frame, PeerLane lane) = 0;
   void deliver(ReplicaId from, BytesView frame) const;
   void tell_up(ReplicaId peer) const;
   void tell_down(ReplicaId peer) const;
+  void tell_activity(ReplicaId peer, LinkActivity activity) const;
   Bytes credentials_for(ReplicaId peer) const;
   std::string objection_to(ReplicaId peer, uint64_t features, BytesView credentials) const;
 

@@ -13,7 +13,7 @@ class NoPeers final : public env::PeerNetwork {
  public:
   void set_peers(env::PeerTable /*table*/) override {}
   void start() override {}
-  void send(ReplicaId /*to*/, Bytes /*frame*/) override {}
+  void transmit(ReplicaId /*to*/, Bytes /*frame*/, env::PeerLane /*lane*/) override {}
   bool connected(ReplicaId /*peer*/) const override { return false; }
 };
 

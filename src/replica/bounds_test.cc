@@ -61,7 +61,8 @@ TEST_F(Bounds, AFollowerLoadsALargeSnapshotInSlicesAndDoesNotServeMeanwhile) {
   ask(keys::AnnounceRequest{1, "http://a:1"});
   cell.world.host(follower).crash();
   put_keys(10'000, 1000);
-  cell.world.run_for(Duration::seconds(31));
+  for (int i = 0; i < 30; ++i)  // These make the log much larger than the state.
+    ASSERT_TRUE(cell.write(master, i == 0 ? create("/n") : set("/n", std::string(1'000'000, 'x'))));
   cell.world.host(follower).restart();
   executor(follower).charge_for_work(10);
   ASSERT_TRUE(cell.world.run_until([&] { return cell.at(follower).healing(); }, Duration::seconds(10)));

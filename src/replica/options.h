@@ -64,10 +64,9 @@ struct Options {
   uint64_t snapshot_bytes = 64 << 20;
   uint64_t snapshot_share_percent = 100;
   size_t snapshots_kept = 3;
-  size_t snapshot_slice_bytes = 256 << 10;        // about what is written in one turn of the loop
-  uint64_t entries_kept_in_memory = 10'000;       // behind a snapshot, for peers that lag a little
-  uint64_t log_bytes_in_memory = 32 << 20;        // of applied entries at most, covered by a snapshot or not
-  uint64_t log_bytes_for_peers_max = UINT64_MAX;  // more than that, for peers that are away or lag
+  size_t snapshot_slice_bytes = 256 << 10;   // about what is written in one turn of the loop
+  uint64_t entries_kept_in_memory = 10'000;  // behind a snapshot, for peers that lag a little
+  uint64_t log_bytes_in_memory = 32 << 20;   // of applied entries at most, covered by a snapshot or not
   uint64_t journal_segment_bytes = 64 << 20;
   uint64_t witness_log_bytes = 4 << 20;  // of committed entries that a witness keeps, in memory and on its disk
   // Committed positions that are on the disk neither in a snapshot nor in the journal: up to so many are repaired from
@@ -82,7 +81,7 @@ struct Options {
   size_t reaped_per_check_max = 10'000;
   Duration touch_interval = Duration::millis(100);  // how often sessions' signs of life go to the master
   Duration forward_retry = Duration::millis(1000);  // forwarded and unanswered for this long: sent again
-  Duration serving_grace = Duration::seconds(2);    // without a master for this long: clients are told
+  Duration serving_grace = Duration::seconds(2);    // without a master for this long, it stops serving
   Duration slow_sync = Duration::millis(1000);
   std::function<void(Duration)> on_sync = nullptr;  // is called with the duration of each sync of the journal
   // A replica whose disk or state makes no progress for this long has failed (vitals/fitness.h).

@@ -5,7 +5,10 @@
 #include <utility>
 
 #include "base/log.h"
+#include "base/plant.h"
+#include "base/probe.h"
 #include "base/server_number.h"
+#include "replica/log/catch_up_count.h"
 #include "state/txn/member_number.h"
 
 namespace conclave::replica {
@@ -54,16 +57,19 @@ Code code_of(const Error& error) {
 
 }  // namespace
 
-Reconfiguration::Reconfiguration(ReplicaId self, const Members& members, const Founding& met,
-                                 const Admission& admission, Driver& driver, Duration patience,
+Reconfiguration::Reconfiguration(const Options& options, const Members& members, const Founding& met,
+                                 const Admission& admission, Driver& driver,
+                                 std::function<MemberView(ReplicaId)> view_of,
                                  std::function<void(uint64_t ticket)> release)
-    : self_(self),
+    : self_(options.consensus.self),
       members_(members),
       met_(met),
       admission_(admission),
       driver_(driver),
-      patience_(patience),
-      release_(std::move(release)) {}
+      patience_(options.newcomer_patience),
+      view_of_(std::move(view_of)),
+      release_(std::move(release)),
+      quorum_check_(longest_silence(options.consensus.election_timeout_max)) {}
 
 void Reconfiguration::end() {
   active_ = false;
@@ -122,6 +128,7 @@ Result<> Reconfiguration::want(WantedMembers wanted, Instant now) {
   if (auto taken = change_.want(members_.all(), std::move(wanted)); !taken) return taken;
   failure_.clear();
   changes_voters_ = false;
+  quorum_check_.reset();
   progress_at_ = now;
   return {};
 }
@@ -170,7 +177,8 @@ void Reconfiguration::advance(Instant now) {
   const bool was_wanted = change_.wanted();
   const auto next = change_.next_step(members_.all(), met_);
   if (was_wanted && !change_.wanted()) settling_ = true;
-  if (next && driver_.propose({Blob(encode_members(*next))}, consensus::EntryKind::membership)) {
+  if (next && keeps_quorum(next->membership, now) &&
+      driver_.propose({Blob(encode_members(*next))}, consensus::EntryKind::membership)) {
     changes_voters_ = changes_voters_ || next->membership.joint();
   }
   if (settling_ && driver_.status().membership_firm) {
@@ -179,6 +187,36 @@ void Reconfiguration::advance(Instant now) {
     finish(true);
   }
   if (change_.wanted()) watch_progress(now);
+}
+
+// Returns whether this step may be proposed now, and gives the change up if it never may.
+bool Reconfiguration::keeps_quorum(const consensus::Membership& next, Instant now) {
+  const std::vector<ReplicaId> remaining = next.voters();
+  if (changes_voters_ || std::ranges::includes(remaining, next.outgoing) || CONCLAVE_PLANT(removal_ignores_quorum))
+    return true;
+  const consensus::EngineStatus engine = driver_.status();
+  std::vector<RemainingVoter> voters;
+  for (const ReplicaId id : remaining) {
+    const MemberView view = view_of_(id);
+    RemainingVoter& voter = voters.emplace_back(RemainingVoter{.id = id, .is_certain = true});
+    if (!members_.current().is_voter(id)) continue;
+    voter.can_vote = view.can_vote;
+    const auto peer = std::ranges::find(engine.peers, id, &consensus::EngineStatus::Peer::id);
+    if (peer == engine.peers.end()) continue;  // This is the master.
+    voter = {.id = id,
+             .is_connected = view.is_connected,
+             .can_vote = view.can_vote && !peer->abstains,
+             .since_heard = peer->since_heard,
+             .match = peer->match};
+  }
+  const QuorumCheck::Verdict verdict = quorum_check_.judge(voters, engine.committed, now);
+  if (!verdict.is_refused) return verdict.may_proceed;
+  CONCLAVE_PROBE("replica.change-would-lose-quorum");
+  give_up(
+      fmt::format("the remaining voters would have no quorum, because {}: bring that voter back, or remove it first",
+                  verdict.obstacles),
+      Code::new_config_no_quorum);
+  return false;
 }
 
 bool Reconfiguration::give_up_if_too_old(ReplicaId newcomer) {
@@ -197,13 +235,12 @@ void Reconfiguration::watch_progress(Instant now) {
                                member->witness ? "a full replica, not a witness" : "a witness, not a full replica"),
                    Code::bad_arguments);
   }
-  uint64_t progress = members_.current().version;
-  for (const consensus::EngineStatus::Peer& peer : driver_.status().peers) {
-    if (std::ranges::find(newcomers, peer.id) != newcomers.end()) progress += peer.match.value;
-  }
-  if (progress != progress_) {
-    progress_ = progress;
-    progress_at_ = now;
+  if (std::exchange(version_, members_.current().version) != members_.current().version) progress_at_ = now;
+  // A newcomer that has caught up is waiting for something else.
+  const consensus::EngineStatus engine = driver_.status();
+  for (const consensus::EngineStatus::Peer& peer : engine.peers) {
+    const bool catches_up = peer.match < engine.committed && std::ranges::find(newcomers, peer.id) != newcomers.end();
+    if (catches_up) progress_at_ = std::max(progress_at_, now - view_of_(peer.id).stalled_for);
   }
   if (now - progress_at_ >= patience_) give_up(state(), Code::new_config_no_quorum);
 }

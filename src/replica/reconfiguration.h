@@ -1,5 +1,6 @@
 // Membership changes at the master: takes a client's request, changes the membership step by step (MemberChange),
-// completes the request when that is done, and gives up if new members make no progress. Loop thread only.
+// completes the request when that is done, and gives up if new members make no progress. It takes no vote away
+// unless the remaining voters are a working quorum (QuorumCheck). Loop thread only.
 #pragma once
 
 #include <expected>
@@ -10,18 +11,27 @@
 #include "replica/admission/admission.h"
 #include "replica/log/driver.h"
 #include "replica/members/member_change.h"
+#include "replica/members/quorum_check.h"
+#include "replica/options.h"
 #include "state/txn/outcome.h"
 #include "state/txn/request.h"
 #include "state/txn/transaction.h"
 
 namespace conclave::replica {
 
+// What the master knows about a member, beyond what its engine reports.
+struct MemberView {
+  bool is_connected = false;
+  bool can_vote = true;  // It has not reported a failure, or a loss of data.
+  Duration stalled_for{0};
+};
+
 class Reconfiguration {
  public:
-  // `patience`: for how long newcomers may make no progress. `release` has the proposer evaluate anew what waits under
-  // a ticket.
-  Reconfiguration(ReplicaId self, const Members& members, const Founding& met, const Admission& admission,
-                  Driver& driver, Duration patience, std::function<void(uint64_t ticket)> release);
+  // `release` has the proposer evaluate anew what waits under a ticket.
+  Reconfiguration(const Options& options, const Members& members, const Founding& met, const Admission& admission,
+                  Driver& driver, std::function<MemberView(ReplicaId)> view_of,
+                  std::function<void(uint64_t ticket)> release);
 
   void begin() { active_ = true; }
   void end();
@@ -60,6 +70,7 @@ class Reconfiguration {
   void finish(std::expected<bool, state::Code> verdict);
   // Returns false if it is not too old.
   bool give_up_if_too_old(ReplicaId newcomer);
+  bool keeps_quorum(const consensus::Membership& next, Instant now);
   void watch_progress(Instant now);
   void give_up(std::string why, state::Code code);
 
@@ -69,7 +80,9 @@ class Reconfiguration {
   const Admission& admission_;
   Driver& driver_;
   const Duration patience_;
+  const std::function<MemberView(ReplicaId)> view_of_;
   const std::function<void(uint64_t)> release_;
+  QuorumCheck quorum_check_;
   bool active_ = false;  // this replica is the master
   MemberChange change_;
   std::optional<Asked> asked_;
@@ -83,7 +96,7 @@ class Reconfiguration {
   std::optional<HandOver> hand_over_;
   bool changes_voters_ = false;  // the engine has accepted the joint membership of what is wanted
   bool settling_ = false;        // what was wanted is in force, and not firm yet
-  uint64_t progress_ = 0;        // whatever grows while a change gets on
+  uint64_t version_ = 0;         // of the membership, when it was last looked at
   Instant progress_at_{0};
   std::string failure_;
 };

@@ -101,8 +101,9 @@ Replica::Replica(const env::World& world, Options options, ReplicaOnDisk recover
               recovered.log.snapshot_ballot, *this, options_.engine_observer,
               std::max<size_t>(2 * options_.transaction_bytes_in_flight_max, kBacklogBytesMin)),
       admission_(world_, options_.consensus.self, roster_, driver_, *this),
-      reconfiguration_(options_.consensus.self, roster_.members(), roster_.met(), admission_, driver_,
-                       options_.newcomer_patience, [this](uint64_t ticket) { release(ticket, [] {}); }),
+      reconfiguration_(
+          options_, roster_.members(), roster_.met(), admission_, driver_, [this](ReplicaId id) { return view_of(id); },
+          [this](uint64_t ticket) { release(ticket, [] {}); }),
       deadlines_(world_.clock, options_, *service_),
       requests_(world_, options_, *service_, driver_, roster_, deadlines_, reconfiguration_, turns_,
                 [this] { serving_.review(); }),
@@ -133,6 +134,7 @@ Replica::Replica(const env::World& world, Options options, ReplicaOnDisk recover
   }
   roster_.on_rank([this](ReplicaId peer, uint32_t rank) { ranks_.heard(peer, rank, now()); });
   roster_.on_healthy([this](ReplicaId peer, const std::string& zone) { repair_.on_healthy(peer, zone); });
+  roster_.on_suspicion([this](ReplicaId member) { repair_.on_suspicion(member); });
   roster_.on_credentials([this](ReplicaId peer, const wire::peer::Credentials& credentials) {
     admission_.on_credentials(peer, credentials);
   });
@@ -233,6 +235,7 @@ void Replica::tick() {
   reconfiguration_.advance(time);
   if (!mode_.is_witness()) witness_peers_.on_tick();
   laggards_.on_tick();
+  feed_.on_tick();
   transfer_.on_tick();
   roster_.on_tick();
   if (roster_.cell_uid() == CellUid() && !loader_.active()) note_cell();
@@ -372,6 +375,17 @@ void Replica::on_fatal(const Error& error) {
   if (driver_.failed()) hear_nobody();
   requests_.fail_all();
   if (fatal_) std::exchange(fatal_, nullptr)(error);
+}
+
+void Replica::on_entries_needed(const consensus::EntriesNeeded& needed) {
+  if (mode_.is_witness() || transfer_.uploads().covers(needed.to, needed.from)) return;
+  feed_.on_entries_needed(needed, roster_.current().is_witness(needed.to));
+}
+
+void Replica::send_snapshot(ReplicaId to, Index at_least) {
+  if (loader_.active()) return;  // the engine asks again
+  if (roster_.current().is_witness(to)) return witness_peers_.on_needed(to, at_least);
+  transfer_.on_needed(to, at_least);
 }
 
 void Replica::install(const storage::SnapshotFile& file) {

@@ -19,6 +19,7 @@
 #include "replica/leases/signs.h"
 #include "replica/log/driver.h"
 #include "replica/log/entry_applier.h"
+#include "replica/log/journal_feed.h"
 #include "replica/log/laggards.h"
 #include "replica/log/recovery.h"
 #include "replica/log/snapshot_copies.h"
@@ -60,8 +61,8 @@ struct ReplicaFigures {
   bool taking_snapshot = false;
   bool snapshot_failed = false;  // and the next attempt has to wait
   bool receiving_snapshot = false;
-  size_t sending_snapshots = 0;      // peers for which one is kept, whatever newer ones there are
-  bool keeps_log_for_peers = false;  // in memory, although a snapshot covers it
+  size_t sending_snapshots = 0;          // peers for which one is kept, whatever newer ones there are
+  bool keeps_journal_for_peers = false;  // although snapshots cover it
 };
 
 class Replica final : public ReplicaPort,
@@ -93,10 +94,14 @@ class Replica final : public ReplicaPort,
   }
   ReplicaId id() const override { return options_.consensus.self; }
   void submit(state::Request request, Completion done) override {
-    requests_.submit(std::move(request), std::move(done));
+    submit_patiently(std::move(request), Duration{0}, std::move(done));
+  }
+  void submit_patiently(state::Request request, Duration patience, Completion done) override {
+    requests_.submit(std::move(request), patience, std::move(done));
     if (options_.engine_observer != nullptr) options_.engine_observer->on_submitted(requests_.last_number());
   }
-  void sync(Completion done) override { requests_.sync(std::move(done)); }
+  void sync(Completion done) override { requests_.sync(Duration{0}, std::move(done)); }
+  void sync_patiently(Duration patience, Completion done) override { requests_.sync(patience, std::move(done)); }
   uint64_t touch(SessionId id) override { return signs_.touch(id); }
   void expedite_touches(uint64_t batch) override { signs_.expedite(batch); }
   bool renew(SessionId session) override { return deadlines_.touch(id(), session); }
@@ -104,6 +109,7 @@ class Replica final : public ReplicaPort,
   const state::Service& state() const override { return *service_; }
   void copy_state(std::move_only_function<void(Result<std::unique_ptr<StateCopy>>)> done) override;
   bool serving() const override { return serving_.serves(); }
+  std::optional<Duration> waiting_for_master() const override { return serving_.waiting_for_master(); }
   bool healing() const override { return mode_.replaces_state(); }
   CellId cell() const override { return options_.cell; }
   bool alone() const override { return roster_.current().members.size() == 1; }
@@ -142,6 +148,7 @@ class Replica final : public ReplicaPort,
   void on_reads_granted(const std::vector<consensus::ReadGrant>& reads) override;
   void on_reads_refused(const std::vector<uint64_t>& tokens) override;
   void on_role(const consensus::RoleChange& reported) override;
+  void on_entries_needed(const consensus::EntriesNeeded& needed) override;
   void on_snapshot_needed(const consensus::SnapshotNeeded& needed) override;
   void on_fatal(const Error& error) override;
   bool may_learn() const override { return !roster_.met().may_found(); }
@@ -168,11 +175,13 @@ class Replica final : public ReplicaPort,
   bool is_fit() const;
   void mind_ranks();
   void install(const storage::SnapshotFile& file);
+  void send_snapshot(ReplicaId to, Index at_least);
   void adopt(const storage::SnapshotFile& file);
   void lead_if_ready();
   void end_mastership();
   env::Progress on_committed_at_witness(const consensus::Entry& entry);
   void start_log_anew(const storage::SnapshotFile& file);
+  MemberView view_of(ReplicaId member) const;
   PeerStatus status_of(const consensus::Member& member, const consensus::EngineStatus& engine) const;
   Instant now() const { return world_.clock.now(); }
 
@@ -190,11 +199,14 @@ class Replica final : public ReplicaPort,
   Requests requests_;
   SnapshotKeeper keeper_;
   ProgressWatch progress_{world_, options_, *service_, roster_, driver_, keeper_};
-  Repair repair_{world_,  options_,         *service_, roster_, admission_, progress_.peers(),
-                 driver_, reconfiguration_, requests_};
   SnapshotCopies copies_;
   Laggards laggards_;
+  Repair repair_{world_,    options_, *service_,        roster_,  admission_, progress_.peers(),
+                 laggards_, driver_,  reconfiguration_, requests_};
   SnapshotTransfer transfer_;
+  JournalFeed feed_{world_, options_, *snapshots_, keeper_, laggards_, driver_, [this](ReplicaId to, Index at_least) {
+                      send_snapshot(to, at_least);
+                    }};
   StateLoader loader_{world_.executor, *service_, *snapshots_};
   Healing healing_;
   DigestCheck digests_;

@@ -54,7 +54,7 @@ bool Replica::is_fit() const {
 void Replica::mind_ranks() {
   if (departure_.begun()) return;
   if (role_.role == consensus::Role::master) {
-    if (!ranks_.outranked() || reconfiguration_.under_way()) return;
+    if (!ranks_.outranked() || reconfiguration_.under_way() || repair_.examines_suspicion()) return;
     const auto successor = ranks_.successor(driver_.status(), roster_.current(), now());
     if (!successor) return;
     log::info("replica", "transferring leadership to a replica with a higher rank", {{"to", name_of(*successor)}});
@@ -63,7 +63,8 @@ void Replica::mind_ranks() {
   if (options_.rank == 0 || role_.role != consensus::Role::follower || role_.master == ReplicaId()) return;
   const bool serves_as_much = options_.serves_locks() || !progress_.peers().serves_locks(role_.master);
   if (is_fit() && serves_as_much && (world_.peers.features(role_.master) & env::kHearsRanks) != 0) {
-    world_.peers.send(role_.master, encode(wire::peer::Rank{static_cast<uint32_t>(options_.rank)}));
+    world_.peers.send(role_.master, encode(wire::peer::Rank{static_cast<uint32_t>(options_.rank)}),
+                      env::PeerLane::urgent);
   }
 }
 

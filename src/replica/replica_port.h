@@ -13,6 +13,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "base/bytes.h"
@@ -23,6 +24,7 @@
 #include "base/result.h"
 #include "base/time.h"
 #include "env/network.h"
+#include "env/peers.h"
 #include "state/service/service.h"
 #include "wire/admin/conditions.h"
 #include "wire/peer/vitals.h"
@@ -62,6 +64,7 @@ struct PeerStatus {
   bool has_lost_disk = false;
   bool is_behind = false;  // master only: it has not synced what was committed seconds ago
   std::optional<wire::peer::Vitals> vitals = {};
+  env::LinkTrouble trouble = {};
 };
 
 struct DiskStatus {
@@ -227,6 +230,12 @@ class ReplicaPort {
   // ZooKeeper's sync: completes once this replica has applied everything acknowledged anywhere before the call.
   virtual void sync(Completion done) = 0;
 
+  // These two also wait while the replica does not serve, until waiting_for_master() reaches `patience`.
+  virtual void submit_patiently(state::Request request, Duration /*patience*/, Completion done) {
+    submit(std::move(request), std::move(done));
+  }
+  virtual void sync_patiently(Duration /*patience*/, Completion done) { sync(std::move(done)); }
+
   // Any sign of life of the session's client; cheap, call it for every frame (it is told to the master in batches,
   // which passes it over unless this replica owns the session). Returns the number of the batch, or 0 if the heartbeat
   // needs no confirmation.
@@ -248,6 +257,8 @@ class ReplicaPort {
   // many are being read; those of the disk.
   virtual void copy_state(std::move_only_function<void(Result<std::unique_ptr<StateCopy>>)> done) = 0;
   virtual bool serving() const = 0;
+  // If the replica has stopped serving only because no master hears it, returns how long that has been so.
+  virtual std::optional<Duration> waiting_for_master() const { return std::nullopt; }
   // The state is wrong or far behind, and is being replaced: not even a client that accepts stale data may read it.
   virtual bool healing() const { return false; }
   // This replica is the only member of its cell: nobody else keeps what it forgets.

@@ -18,8 +18,8 @@ ReplicaFigures Replica::figures() const {
                          .taking_snapshot = keeper_.busy(),
                          .snapshot_failed = keeper_.waits_after_failure(),
                          .receiving_snapshot = transfer_.receiving(),
-                         .sending_snapshots = transfer_.sending(),
-                         .keeps_log_for_peers = keeper_.keeps_for_peers()};
+                         .sending_snapshots = transfer_.uploads().size(),
+                         .keeps_journal_for_peers = keeper_.keeps_journal_for_peers()};
   for (const storage::SnapshotFile& file : snapshots_->list()) figures.snapshots.push_back(file.meta.index);
   return figures;
 }
@@ -88,6 +88,13 @@ Status Replica::status() const {
   return status;
 }
 
+MemberView Replica::view_of(ReplicaId member) const {
+  const Vitals* const vitals = progress_.peers().of(member);
+  return {.is_connected = world_.peers.connected(member),
+          .can_vote = vitals == nullptr || (vitals->may_vote && !vitals->has_failed),
+          .stalled_for = laggards_.stalled_for(member)};
+}
+
 PeerStatus Replica::status_of(const consensus::Member& member, const consensus::EngineStatus& engine) const {
   using wire::admin::Link;
   PeerStatus peer{.id = member.id, .voter = member.voter, .witness = member.witness};
@@ -104,6 +111,7 @@ PeerStatus Replica::status_of(const consensus::Member& member, const consensus::
               : admission_.is_too_old(member.id) ? Link::too_old
               : admission_.is_foreign(member.id) ? Link::foreign
                                                  : Link::down;
+  peer.trouble = world_.peers.trouble(member.id);
   if (const Vitals* const vitals = progress_.peers().of(member.id)) peer.vitals = *vitals;
   // A replica with another disk than the listed one follows the log, but cannot vote.
   const consensus::DiskId disk = roster_.met().disk_of(member.id);

@@ -21,14 +21,11 @@ void Replica::start_log_anew(const storage::SnapshotFile& file) {
 }
 
 void Replica::on_snapshot_needed(const consensus::SnapshotNeeded& needed) {
-  if (loader_.active()) return;  // the engine asks again
-  if (!mode_.is_witness()) {
-    if (roster_.current().is_witness(needed.to)) return witness_peers_.on_needed(needed.to, needed.at_least);
-    return transfer_.on_needed(needed.to, needed.at_least);
-  }
+  if (transfer_.uploads().covers(needed.to, needed.from)) return send_snapshot(needed.to, needed.from);
+  if (!mode_.is_witness()) return feed_.on_snapshot_needed(needed.to);
   if (master_known_ || roster_.current().is_witness(needed.to) || !roster_.current().is_voter(needed.to)) return;
   gap_.noticed(needed.to, id(), needed.at_least, now());
-  world_.peers.send(needed.to, encode(wire::peer::LogTooShort{needed.at_least}));
+  world_.peers.send(needed.to, encode(wire::peer::LogTooShort{needed.at_least}), env::PeerLane::urgent);
 }
 
 }  // namespace conclave::replica

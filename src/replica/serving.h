@@ -1,5 +1,6 @@
-// Whether this replica serves clients: while the cell has a master that hears it, and for a grace of time without. Loop
-// thread only.
+// Whether this replica serves clients: while the cell has a master that hears it, and for Options::serving_grace
+// without one. A pause of this process does not count. Afterwards it accepts no new clients, but patient requests and
+// their clients continue to wait. Loop thread only.
 #pragma once
 
 #include <functional>
@@ -24,6 +25,8 @@ class Serving {
 
   bool serves() const { return serves_; }
   bool has_master() const { return has_master_; }
+  // As ReplicaPort::waiting_for_master.
+  std::optional<Duration> waiting_for_master() const;
   void on_master(bool known);
   // While the state is being replaced nobody is served.
   void on_replacing(bool replacing);
@@ -35,6 +38,9 @@ class Serving {
 
  private:
   void change(bool serves, std::string_view why);
+  void dismiss_remaining_clients();
+  void lose_master(std::string_view why);
+  bool is_long_ago(Instant time) const;
 
   const env::Clock& clock_;
   const Options& options_;
@@ -46,8 +52,11 @@ class Serving {
   bool has_master_ = false;
   bool replacing_ = false;
   bool is_withdrawn_ = false;
-  Instant master_lost_at_{0};       // valid while it serves without one
-  std::optional<Instant> left_at_;  // it has left the cell
+  Instant master_lost_at_{0};           // valid while it serves without one
+  std::optional<Instant> left_at_;      // it has left the cell
+  std::optional<Instant> waits_since_;  // It has stopped serving for lack of a master.
+  Instant reviewed_at_ = clock_.now();
+  Instant paused_at_, resumed_at_;  // the last pause of this process
 };
 
 }  // namespace conclave::replica

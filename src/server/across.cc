@@ -69,7 +69,6 @@ void fit_buffers(Configuration& c, const settings::Report& report) {
   replica::Options& replica = c.replica.options;
   frontend::zookeeper::Limits& clients = c.clients.options.limits;
   fit("storage.log_bytes_in_memory", &replica.log_bytes_in_memory, 32);
-  fit("storage.log_bytes_in_memory", &replica.log_bytes_for_peers_max, 8);
   fit("replica.transaction_bytes_in_flight_max", &replica.transaction_bytes_in_flight_max, 64);
   fit("consensus.bytes_in_flight_max", &replica.consensus.bytes_in_flight_max, 32);
   fit("clients.outstanding_bytes_max", &clients.outstanding_bytes_in_all_max, 64);

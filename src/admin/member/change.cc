@@ -88,7 +88,9 @@ Result<MemberConfig> carry_out_step(const MemberStep& step, uint64_t version, Me
   }
   // The leader knows best why it gave up, such as that a newcomer is a witness and was not added as one.
   const bool may_know = answer.error() == ErrorCode::bad_arguments && !step.joining.empty();
-  if (auto said = may_know ? cell.progress() : wire::admin::MemberChange(); said.state == wire::admin::Change::failed) {
+  const bool has_reason = may_know || answer.error() == ErrorCode::new_config_no_quorum;
+  if (auto said = has_reason ? cell.progress() : wire::admin::MemberChange();
+      said.state == wire::admin::Change::failed) {
     return unavailable(std::move(said.text));
   }
   return unavailable(std::string(reconfig_error_text(answer.error())) +

@@ -339,8 +339,20 @@ namespace conclave::plant {
     "a watch continues after its user has lost the permission to read (K8)", "keys")                                   \
   X(deletion_ignores_budget, "", "state/keys/keyspace.cc",                                                             \
     "a range of keys is deleted in one turn, however large it is", "turns")                                            \
-  X(log_for_peers_ignores_account, "", "replica/log/snapshot_keeper.cc",                                               \
-    "the log is kept for a peer that is away, whatever memory is left", "memory")
+  X(heartbeats_wait_behind_entries, "", "env/link/peer_lanes.cc",                                                      \
+    "heartbeats and votes wait for a slow link behind log entries", "links")                                           \
+  X(resolved_name_forgotten, "", "env/link/name_cache.cc",                                                             \
+    "a look-up that outlasts the connect timeout is thrown away", "liveness")                                          \
+  X(old_entries_not_read, "", "replica/log/journal_feed.cc",                                                           \
+    "a peer that lacks entries which are only in the journal gets a snapshot", "links")                                \
+  X(one_chunk_per_round_trip, "", "replica/log/snapshot_transfer.cc",                                                  \
+    "a snapshot is pulled one chunk at a time, however far away its sender is", "links")                               \
+  X(log_behind_snapshot_dropped, "", "replica/log/snapshot_keeper.cc",                                                 \
+    "the journal behind a snapshot is released while a peer still downloads it", "links")                              \
+  X(removal_ignores_quorum, "", "replica/reconfiguration.cc",                                                          \
+    "a voter is removed although the remaining ones are no working quorum", "")                                        \
+  X(master_blames_healthy_voter, "", "replica/repair/repair.cc",                                                       \
+    "repair replaces a voter that only the master cannot reach (P6)", "repair")
 
 #define CONCLAVE_PLANT_NAME(name, ...) name,
 enum class Plant : uint8_t { CONCLAVE_PLANTED_BUGS(CONCLAVE_PLANT_NAME) };

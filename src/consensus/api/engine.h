@@ -103,6 +103,7 @@ struct EngineStatus {
     ReplicaId id;
     Index match;               // known durable there
     Duration since_heard{-1};  // negative: never
+    bool abstains = false;     // It learns the log, but counts for no quorum.
   };
   std::vector<Peer> peers;          // filled by a master only
   uint64_t membership_version = 0;  // of the membership in force

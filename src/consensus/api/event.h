@@ -3,12 +3,15 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <variant>
 #include <vector>
 
 #include "base/time.h"
+#include "consensus/api/log_excerpt.h"
 #include "consensus/api/membership.h"
 #include "consensus/api/message.h"
+#include "consensus/api/output.h"
 
 namespace conclave::consensus {
 
@@ -50,9 +53,16 @@ struct Applied {
   Index index;
 };
 
-// Entries up to here, all of them applied, need not be kept in memory any more: a peer that lacks them gets a snapshot.
+// Entries up to here, all of them applied, need not be kept in memory any more. If a peer lacks them, the engine asks
+// its driver for them, or for a snapshot.
 struct Release {
   Index upto;
+};
+
+// The answer to Output::entries_needed. A driver may give none, and send a snapshot instead.
+struct EntriesRead {
+  EntriesNeeded needed;
+  std::shared_ptr<const LogExcerpt> excerpt;  // It holds needed.from.
 };
 
 // The state was replaced by a snapshot from a peer: durable and loaded.
@@ -68,6 +78,24 @@ struct PeerHint {
   bool up = false;
 };
 
+// A long message is moving on the link to this peer, so the peer's silence may only mean that its short messages are
+// behind that one. This can extend timeouts. No lease and no promise depends on it.
+struct LinkBusy {
+  enum class With : uint8_t {
+    incoming,          // any data from the peer
+    incoming_entries,  // data from the peer that may be a message with entries
+    outgoing,          // data that the peer is reading
+  };
+  ReplicaId peer;
+  With with = With::incoming;
+};
+
+// Messages with entries have begun or ceased to wait for the link to this peer. Heartbeats overtake them meanwhile.
+struct LinkBacklog {
+  ReplicaId peer;
+  bool exists = false;
+};
+
 // This replica was born without knowing of any cell, and knows now that it is one of the founders of this one: the
 // membership as of index 0 (Config::members would have told it).
 struct Founded {
@@ -75,7 +103,7 @@ struct Founded {
 };
 
 using EventBody = std::variant<Tick, MessageReceived, Propose, ReadBarrier, TransferLead, Persisted, Applied, Release,
-                               SnapshotInstalled, PeerHint, Founded>;
+                               SnapshotInstalled, PeerHint, Founded, EntriesRead, LinkBusy, LinkBacklog>;
 
 struct Event {
   Instant now;  // never goes back from one event to the next

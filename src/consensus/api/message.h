@@ -18,6 +18,8 @@ struct Message {
 struct Envelope {
   ReplicaId to;
   Message message;
+  // A message without entries may overtake those with entries, unless this is set.
+  bool follows_entries = false;
 };
 
 }  // namespace conclave::consensus

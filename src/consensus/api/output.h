@@ -33,10 +33,20 @@ struct ReadGrant {
   Index index;  // serve the read once the state is applied up to here
 };
 
-// The peer needs entries that are no longer in memory: send it a snapshot.
+// The peer needs the entries from `from` on, which are no longer in memory. The engine repeats this whenever it could
+// send them.
+struct EntriesNeeded {
+  ReplicaId to;
+  Index from;
+  bool is_request = false;  // The peer has asked for them (Multi-Paxos). Otherwise it follows this master.
+};
+
+// The peer still needs such entries. Unless the driver provides them, it sends a snapshot. This is repeated at most
+// once a second.
 struct SnapshotNeeded {
   ReplicaId to;
-  Index at_least;  // a snapshot below this index would not help
+  Index at_least;   // the entries behind this index are in memory
+  Index from = {};  // the first entry that the peer lacks
 };
 
 struct Persist {
@@ -54,6 +64,7 @@ struct Output {
   std::vector<ReadGrant> reads;
   std::vector<uint64_t> reads_refused;  // tokens: not master, or the mastership ended
   std::vector<uint64_t> refused;        // cookies of proposals not taken
+  std::vector<EntriesNeeded> entries_needed;
   std::vector<SnapshotNeeded> snapshots_needed;
   std::optional<RoleChange> role;  // set when role, ballot or known master changed
 };

@@ -62,6 +62,8 @@ class Candidacy {
   void give_way();
   // Nobody answered in time: the next attempt waits longer.
   void went_unanswered();
+  // How long a candidate waits for answers.
+  Duration answers_max() const;
   // Answers are waited for until then.
   void wait_for(Duration time) { give_up_at_ = engine_->now + time; }
   Ballot proof() const { return proof_; }
@@ -81,8 +83,6 @@ class Candidacy {
 
  private:
   Duration jitter() { return engine_->random_between(Duration{0}, engine_->distance.added_to(kJitter)); }
-  // How long a candidate waits for answers.
-  Duration answers_max() const;
   void ask();
 
   static constexpr Duration kJitter = Duration::millis(30);  // separates who lost the same master at the same moment

@@ -1,5 +1,6 @@
 #include "consensus/parts/engine_base.h"
 
+#include "base/assert.h"
 #include "base/log.h"
 #include "base/probe.h"
 
@@ -122,6 +123,24 @@ void EngineBase::on(const PeerHint& event) {
   candidacy_->master_unreachable(following_->bound_until());
 }
 
+void EngineBase::on(const EntriesRead& event) {
+  CONCLAVE_ASSERT(event.excerpt->holds(event.needed.from));
+  if (event.needed.is_request) return answer_request(event);
+  if (lead()) lead()->send_excerpt(event.needed.to, *event.excerpt);
+}
+
+void EngineBase::on(const LinkBusy& event) {
+  if (lead()) return lead()->link_busy(event);
+  const bool is_from_master = event.peer == following_->master() && event.with != LinkBusy::With::outgoing;
+  if (is_from_master && following_->hear_data()) candidacy_->master_lives();
+  link_busy(event);
+}
+
+void EngineBase::on(const LinkBacklog& event) {
+  engine_->backlogged.set(event.peer.value, event.exists);
+  if (lead() && event.exists) lead()->backlog_begins(event.peer);
+}
+
 void EngineBase::stand_for(ReplicaId from, Ballot master) {
   // It may have been silent for so long that it is not followed any more: its word counts while its ballot does.
   if (following_->ballot() != master || !may_stand()) {
@@ -202,7 +221,10 @@ EngineStatus EngineBase::status(Instant now) const {
   out.reads_waiting = held->reads_waiting();
   for (const auto& [id, peer] : held->peers()) {
     const auto heard = peer.heard();
-    out.peers.push_back({.id = id, .match = peer.durable(), .since_heard = heard ? now - *heard : Duration{-1}});
+    out.peers.push_back({.id = id,
+                         .match = peer.durable(),
+                         .since_heard = heard ? now - *heard : Duration{-1},
+                         .abstains = held->abstains(id)});
   }
   return out;
 }

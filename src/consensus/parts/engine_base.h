@@ -82,6 +82,9 @@ class EngineBase : public Engine {
   // REQUIRES: above what is committed.
   virtual void install(const SnapshotInstalled& snapshot) = 0;
   virtual void found(const std::vector<Member>& founders) = 0;
+  // Only Multi-Paxos sends entries to others than its followers: in promises, and when it is asked for them.
+  virtual void link_busy(const LinkBusy& /*link*/) {}
+  virtual void answer_request(const EntriesRead& /*read*/) {}
   // After every event: what is decided by now, and what follows from it.
   virtual void settle() = 0;
 
@@ -99,6 +102,9 @@ class EngineBase : public Engine {
   }
   void on(const PeerHint& event);
   void on(const Founded& event) { found(event.members); }
+  void on(const EntriesRead& event);
+  void on(const LinkBusy& event);
+  void on(const LinkBacklog& event);
 
   void start();
   void stood_still(Duration time);

@@ -22,6 +22,7 @@ EngineState::EngineState(const char* engine, Config configuration, const Recover
 
 void EngineState::fold(StateFold& fold) const {
   fold.add(given, distance.get().us);
+  for (size_t id = 0; backlogged.any() && id < backlogged.size(); ++id) fold.add(backlogged.test(id));
   patience.fold(fold);
   memberships.fold(fold);
   outbox.fold(fold);

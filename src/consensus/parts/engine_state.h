@@ -27,6 +27,7 @@ struct EngineState {
   Memberships memberships;
   Index given;  // committed and given out up to here
   Outbox outbox;
+  ReplicaSet backlogged;    // Entries wait for the links to these peers (LinkBacklog).
   const char* reason = "";  // of the role change under way, if any
   Duration silence{-1};     // of the master, if that is the reason
 
@@ -36,6 +37,7 @@ struct EngineState {
   virtual bool voter() const = 0;
 
   const Quorum& quorum() const { return memberships.quorum(); }
+  bool has_backlog(ReplicaId peer) const { return backlogged.test(peer.value); }
   // Every other voter.
   template <class Visit>
   void for_each_voter(Visit visit) const {

@@ -4,6 +4,8 @@
 //      (CH-12). The promise is volatile: after a restart it helps nobody for election_timeout_min, which is no shorter.
 //   2  It grants no pre-vote for election_timeout_min, and longer after delays (Patience), unless the connection to the
 //      master broke: then only the promise counts.
+//   3  Data from the master postpones that, like a heartbeat, but only up to Config::distance_max after the last real
+//      message. A former master may still be sending a snapshot.
 // Pure.
 #pragma once
 
@@ -20,7 +22,7 @@ class Following {
   // That was heard last, whether its master is still followed or not.
   Ballot ballot() const { return ballot_; }
   ReplicaId master() const { return master_; }  // 0: nobody
-  // Its last sign of life. For people: nothing follows from it.
+  // The time of the master's last message.
   Instant heard_at() const { return heard_at_; }
   // The end of the lease promise.
   Instant bound_until() const { return bound_until_; }
@@ -40,6 +42,18 @@ class Following {
   void unreachable() { alive_until_ = bound_until_; }
   // For so long nothing was read that the master may have sent.
   void stood_still(Duration time) { alive_until_ = alive_until_ + time; }
+  // A part of a long message has arrived from the master. Returns whether it counts.
+  bool hear_data() {
+    if (engine_->now >= heard_at_ + engine_->config.distance_max) return false;
+    engine_->patience.heard(engine_->now);
+    help_nobody_else();
+    return true;
+  }
+  // Grants no pre-vote for another election timeout.
+  void help_nobody_else() {
+    alive_until_ =
+        std::max(alive_until_, engine_->now + engine_->patience.added_to(engine_->config.election_timeout_min));
+  }
 
  protected:
   explicit Following(EngineState& state) : engine_(&state) {}
@@ -56,6 +70,7 @@ class Following {
     fold.add(ballot_, master_);
     fold.remaining_exactly(bound_until_);
     fold.remaining_exactly(alive_until_);  // refusals tell it
+    fold.remaining(master_ == ReplicaId() ? fold.now() : heard_at_ + engine_->config.distance_max);
   }
 
  private:
@@ -73,8 +88,7 @@ inline bool Following::hear(Ballot ballot) {
   master_ = ballot.replica;
   heard_at_ = engine_->now;
   bound_until_ = std::max(bound_until_, engine_->now + engine_->distance.promise(engine_->config));
-  alive_until_ =
-      std::max(alive_until_, engine_->now + engine_->patience.added_to(engine_->config.election_timeout_min));
+  help_nobody_else();
   if (ballot == ballot_) {
     engine_->patience.heard(engine_->now);
     return false;

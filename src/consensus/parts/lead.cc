@@ -64,6 +64,10 @@ void Lead::peer_hint(ReplicaId id, bool up) {
   heartbeat(id, *peer);
 }
 
+void Lead::backlog_begins(ReplicaId id) {
+  if (Progress* const peer = find(id)) peer->forget_heartbeats();
+}
+
 bool Lead::ready_to_vote(ReplicaId id) const {
   return !abstains(id) && consensus::ready_to_vote(peers_, id, engine_->memberships.current_index(),
                                                    engine_->committed(), engine_->now, engine_->config);
@@ -111,11 +115,28 @@ void Lead::pump_all() {
   for (auto& [id, peer] : peers_) pump(id, peer);
 }
 
-void Lead::request_snapshot(ReplicaId to, Progress& peer, Index base) {
+void Lead::request_old_entries(ReplicaId to, Progress& peer, Index base) {
   CONCLAVE_PROBE("lead.peer-needs-snapshot");
-  if (peer.snapshot_due(engine_->now)) {
-    engine_->outbox.output().snapshots_needed.push_back({.to = to, .at_least = base});
+  if (!peer.is_present(engine_->now)) return;
+  Output& output = engine_->outbox.output();
+  const Progress::Window room = room_of(peer);
+  if (room.slots > 0 && room.bytes > 0) output.entries_needed.push_back({.to = to, .from = peer.next()});
+  if (peer.snapshot_due(engine_->now))
+    output.snapshots_needed.push_back({.to = to, .at_least = base, .from = peer.next()});
+}
+
+void Lead::send_excerpt(ReplicaId to, const LogExcerpt& excerpt) {
+  CONCLAVE_ASSERT(excerpt.last() <= engine_->committed());
+  Progress* const peer = find(to);
+  if (peer == nullptr) return;
+  while (excerpt.holds(peer->next())) {
+    const Ballot before = excerpt.ballot_at(peer->next().prev());
+    std::vector<Entry> entries = next_entries(*peer, excerpt, excerpt.last());
+    if (entries.empty()) return;
+    CONCLAVE_PROBE("lead.sends-old-entries");
+    send_old_entries(to, before, std::move(entries));
   }
+  pump(to, *peer);
 }
 
 void Lead::find_loss(ReplicaId from, Progress& peer, Instant sent) {
@@ -129,7 +150,7 @@ void Lead::find_loss(ReplicaId from, Progress& peer, Instant sent) {
 
 void Lead::heartbeat(ReplicaId to, Progress& peer) {
   send_heartbeat(to, peer);
-  peer.heartbeat_sent(engine_->now);
+  if (!engine_->has_backlog(to)) peer.heartbeat_sent(engine_->now);
 }
 
 void Lead::send_heartbeats() {
@@ -222,10 +243,14 @@ void Lead::pass_on() {
   tell_to_stand();
 }
 
-void Lead::tell_to_stand() {
+void Lead::give_way_to(ReplicaId to) {
   lease_.give_up();
+  send_stand(to);
+}
+
+void Lead::tell_to_stand() {
   transfer_->told = true;
-  send_stand(transfer_->to);
+  give_way_to(transfer_->to);
 }
 
 }  // namespace conclave::consensus

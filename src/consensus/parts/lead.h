@@ -43,6 +43,11 @@ class Lead {
   std::vector<uint64_t> take_reads() { return barriers_.take_all(); }
 
   void peer_hint(ReplicaId peer, bool up);
+  virtual void link_busy(const LinkBusy& link) { lease_.heard_data(link.peer, engine_->now); }
+  void backlog_begins(ReplicaId id);
+  // Sends entries that the peer needs and that were no longer in memory.
+  void send_excerpt(ReplicaId to, const LogExcerpt& excerpt);
+  bool abstains(ReplicaId peer) const { return abstaining_.test(peer.value); }
   virtual void tick() = 0;
   virtual void stood_still(Duration time) { lease_.stood_still(time); }
   // Why the lead must be given up now, or nullptr.
@@ -72,7 +77,6 @@ class Lead {
   Progress* heard(ReplicaId from, const Stamp& stamp);
   // The same of an answer that says whether its sender abstains: then it counts for nothing.
   Progress* heard(ReplicaId from, const Stamp& stamp, bool abstains);
-  bool abstains(ReplicaId peer) const { return abstaining_.test(peer.value); }
   // May this observer become a voter? (peers.h)
   virtual bool ready_to_vote(ReplicaId id) const;
   // Other voters count from now on.
@@ -91,7 +95,7 @@ class Lead {
   template <class Log>
   std::vector<Entry> next_entries(Progress& peer, const Log& log, Index last);
   // The log in memory begins behind `base`, and the peer lacks more.
-  void request_snapshot(ReplicaId to, Progress& peer, Index base);
+  void request_old_entries(ReplicaId to, Progress& peer, Index base);
   // An answer to what was sent at `sent`, when its report was taken in: begins again if something was lost.
   void find_loss(ReplicaId from, Progress& peer, Instant sent);
 
@@ -126,6 +130,8 @@ class Lead {
 
   // --- transfer
   void advance_transfer();
+  // Tells a voter to stand at once, without a look at its log.
+  void give_way_to(ReplicaId to);
   // Whoever left is not handed the lead.
   void drop_transfer_to_former() {
     if (transfer_ && !peers_.contains(transfer_->to)) transfer_.reset();
@@ -139,6 +145,8 @@ class Lead {
   virtual void append(EntryKind kind, std::vector<Blob> payloads) = 0;
   // Sends what the peer lacks, as far as its window allows.
   virtual void pump(ReplicaId to, Progress& peer) = 0;
+  // Sends entries that follow one with the ballot `before`.
+  virtual void send_old_entries(ReplicaId to, Ballot before, std::vector<Entry> entries) = 0;
   virtual void send_heartbeat(ReplicaId to, const Progress& peer) = 0;
   virtual void send_committed(ReplicaId to, const Progress& peer) = 0;
   // "Stand now."
@@ -151,6 +159,9 @@ class Lead {
     bool told = false;
   };
 
+  Progress::Window room_of(const Progress& peer) const {
+    return peer.room(Progress::window(engine_->config, engine_->distance));
+  }
   void pass_on();
   void tell_to_stand();
 
@@ -169,7 +180,7 @@ class Lead {
 
 template <class Log>
 std::vector<Entry> Lead::next_entries(Progress& peer, const Log& log, Index last) {
-  const Progress::Window room = peer.room(Progress::window(engine_->config, engine_->distance));
+  const Progress::Window room = room_of(peer);
   if (room.slots == 0 || room.bytes == 0) return {};
   std::vector<Entry> entries = log.run(peer.next(), std::min(last, peer.next() + (room.slots - 1)),
                                        std::min(room.bytes, engine_->config.message_bytes_max));

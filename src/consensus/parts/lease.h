@@ -30,7 +30,7 @@ class Lease {
         tick_(config.tick),
         patience_min_(config.election_timeout_min),
         patience_(config.election_timeout_max),
-        measures_(config.distance_max > Duration{0}),
+        distance_max_(config.distance_max),
         self_(config.self),
         quorum_(std::move(quorum)),
         since_(now) {}
@@ -46,7 +46,15 @@ class Lease {
     peer.bound = std::max(peer.bound, stamp.sent + usable(stamp.promise));
     peer.read_round = std::max(peer.read_round, stamp.read_round);
     peer.heard = std::max(peer.heard, now);
+    peer.answered = now;
     if (stamp.sent <= now && stamp.sent > kNoStamp.sent) peer.trip.add(now - stamp.sent, now);
+  }
+  // The link to `from` carries a long message, which its answers may be waiting for. For a limited time after a real
+  // answer that counts for check-quorum. It never extends the lease.
+  void heard_data(ReplicaId from, Instant now) {
+    const auto peer = peers_.find(from);
+    if (peer == peers_.end() || now >= peer->second.answered + distance_max_) return;
+    peer->second.heard = std::max(peer->second.heard, now);
   }
   bool valid(Instant now) const {
     if (!enabled_ || given_up_) return false;
@@ -90,7 +98,9 @@ class Lease {
       fold.remaining(peer.heard + patience_min_ + distance_);
       fold.remaining(peer.heard + patience_ + distance_);
       fold.add(peer.read_round);
-      if (measures_) peer.trip.fold(fold);
+      if (distance_max_ == Duration{0}) continue;
+      peer.trip.fold(fold);
+      fold.remaining(peer.answered + distance_max_);
     }
   }
 
@@ -98,6 +108,7 @@ class Lease {
   struct Peer {
     Instant bound{INT64_MIN / 2};  // until then it helps nobody else, on our clock
     Instant heard{INT64_MIN / 2};
+    Instant answered{INT64_MIN / 2};
     uint64_t read_round = 0;
     ShortestTrip trip;
   };
@@ -123,7 +134,7 @@ class Lease {
   Duration tick_;
   Duration patience_min_;
   Duration patience_;
-  bool measures_;
+  Duration distance_max_;
   Duration distance_{0};
   ReplicaId self_;
   Quorum quorum_;

@@ -1,5 +1,6 @@
 // Whether something that a peer was sent is lost: two heartbeats in a row that were sent after it and answered without
-// any progress prove it. Slow disks do not, since what a peer has received does not wait for them (B10). Pure.
+// any progress prove it. Slow disks do not, since what a peer has received does not wait for them (B10).
+// A heartbeat that overtakes entries proves nothing, and must not be watched. Pure.
 #pragma once
 
 #include <optional>

@@ -20,6 +20,9 @@ namespace conclave::consensus {
 class Outbox {
  public:
   void send(ReplicaId to, auto message) { out_.send.push_back({.to = to, .message = encode(std::move(message))}); }
+  void send_behind_entries(ReplicaId to, auto message) {
+    out_.send.push_back({.to = to, .message = encode(std::move(message)), .follows_entries = true});
+  }
   void send_when_durable(ReplicaId to, auto message) {
     out_.send_when_durable.push_back({.to = to, .message = encode(std::move(message))});
   }

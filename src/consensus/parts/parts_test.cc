@@ -172,14 +172,14 @@ TEST(Progress, WhileThePlaceIsSoughtNothingIsSentAndWhatIsDurableStays) {  // Ra
 // Nobody would fetch it, and a large state is written again every second for as long as the peer is away.
 TEST(Progress, NoSnapshotForOneThatDoesNotAnswer) {
   Progress peer;
-  EXPECT_FALSE(peer.snapshot_due(ms(0)));
+  EXPECT_FALSE(peer.is_present(ms(0)));
   peer.alive(ms(0));
-  EXPECT_FALSE(peer.snapshot_due(ms(1001)));
+  EXPECT_FALSE(peer.is_present(ms(1001)));
   peer.alive(ms(1002));
   peer.unreachable();
-  EXPECT_FALSE(peer.snapshot_due(ms(1002)));
+  EXPECT_FALSE(peer.is_present(ms(1002)));
   peer.alive(ms(1003));
-  EXPECT_TRUE(peer.snapshot_due(ms(1003)));
+  EXPECT_TRUE(peer.is_present(ms(1003)));
 }
 
 TEST(Progress, SnapshotsAreAskedForOnceASecond) {

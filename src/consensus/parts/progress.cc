@@ -105,9 +105,12 @@ bool Progress::heartbeat_answered(Instant sent) {
 
 bool Progress::snapshot_due(Instant now) {
   if (snapshot_at_ && now < *snapshot_at_ + kSnapshotPause) return false;
-  if (!reachable_ || !heard_ || *heard_ < now - kSnapshotPause) return false;
   snapshot_at_ = now;
   return true;
+}
+
+bool Progress::is_present(Instant now) const {
+  return reachable_ && heard_ && *heard_ >= now - kSnapshotPause;
 }
 
 void Progress::fold(StateFold& fold) const {

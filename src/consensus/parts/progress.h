@@ -48,7 +48,7 @@ class Progress {
   uint64_t lag_max() const { return 2 * pace_.slots_a_tick(); }
   std::optional<Instant> heard() const { return heard_; }
   // What it is to be sent next is not in a log in memory that begins at `first`.
-  bool needs_snapshot(Index first) const { return next_ < first; }
+  bool needs_old_entries(Index first) const { return next_ < first; }
 
   void alive(Instant now) {
     heard_ = now;
@@ -81,10 +81,13 @@ class Progress {
   void rewind();
 
   void heartbeat_sent(Instant at) { losses_.heartbeat_sent(at, next_.prev(), received_); }
+  void forget_heartbeats() { losses_ = {}; }
   // The peer answered the heartbeat sent at `sent`, after report(). True: something was lost, the progress rewound.
   bool heartbeat_answered(Instant sent);
 
-  // Whether to ask for a snapshot for this peer now: at most once a second, and only for one that answers.
+  // Whether the peer answers. Otherwise nothing is read or written for it.
+  bool is_present(Instant now) const;
+  // Whether to ask for a snapshot for this peer now: at most once a second.
   bool snapshot_due(Instant now);
 
   void fold(StateFold& fold) const;

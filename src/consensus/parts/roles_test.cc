@@ -112,6 +112,7 @@ class Leads final : public Lead {
   bool may_propose() const override { return true; }
   bool takes(const Blob&) override { return true; }
   void append(EntryKind, std::vector<Blob>) override {}
+  void send_old_entries(ReplicaId /*to*/, Ballot /*before*/, std::vector<Entry> /*entries*/) override {}
   void pump(ReplicaId, Progress&) override {}
   void send_heartbeat(ReplicaId to, const Progress&) override { state_.outbox.send(to, Heartbeat{}); }
   void send_committed(ReplicaId, const Progress&) override {}

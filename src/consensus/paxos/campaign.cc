@@ -64,6 +64,10 @@ void Campaign::on(ReplicaId from, const Promise& promise) {
     state_.log_drop(from, "a Paxos Promise message has log entries too far beyond its sender's commit index");
 }
 
+void Campaign::promise_arrives(ReplicaId from) {
+  if (promises_ && state_.quorum().is_voter(from) && !promises_->complete().test(from.value)) wait_for(answers_max());
+}
+
 void Campaign::persisted(uint64_t persist) {
   if (!promises_ || !stands_durably(persist) || promises_->complete().test(state_.config.self.value)) return;
   const SlotLog& log = state_.log;

@@ -28,6 +28,8 @@ class Campaign final : public consensus::Candidacy {
   bool standing() const override { return promises_.has_value(); }  // prepares a ballot
   void on(ReplicaId from, const PreVoteReply& reply);
   void on(ReplicaId from, const Promise& promise);
+  // A part of what may be its promise has arrived.
+  void promise_arrives(ReplicaId from);
   void persisted(uint64_t persist);
   // A quorum has promised: the promises, once.
   std::optional<PromiseSet> take_won();

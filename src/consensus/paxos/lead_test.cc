@@ -106,9 +106,10 @@ TEST(Stages, AMasterThatCannotLearnGivesTheLeadUp) {
   cell.crash(master);
   cell.heal();
   const unsigned third = other_than(master, behind);
+  bool can_give_way = false;
   cell.filter = [&](ReplicaId from, const Envelope& e) {
     const auto type = type_name(e.message.type);
-    return type != "Learned" && !(from.value == third && type == "PreVote");
+    return type != "Learned" && (can_give_way || type != "TransferNow") && !(from.value == third && type == "PreVote");
   };
   cell.run(Duration::seconds(3));
   bool gave_up = false;
@@ -117,8 +118,8 @@ TEST(Stages, AMasterThatCannotLearnGivesTheLeadUp) {
         std::string_view(role.reason) == "the new master timed out while fetching committed log entries from its peers";
   EXPECT_TRUE(gave_up);
   EXPECT_EQ(cell.master(), 0u);
-  cell.filter = nullptr;
-  EXPECT_NE(cell.elect(), 0u);
+  can_give_way = true;
+  EXPECT_EQ(cell.elect(), third);
 }
 
 // ---------------------------------------------------------------- partial partitions

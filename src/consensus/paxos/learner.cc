@@ -32,9 +32,11 @@ void Learner::ask(ReplicaId teacher) {
 
 void Learner::answer(ReplicaId asker, Index from, bool snapshot_allowed) {
   const SlotLog& log = state_.log;
+  if (state_.has_backlog(asker)) return;  // The last answer may still be waiting for the link.
   if (from < log.first()) {
+    state_.outbox.output().entries_needed.push_back({.to = asker, .from = from, .is_request = true});
     if (snapshot_allowed) {
-      state_.outbox.output().snapshots_needed.push_back({.to = asker, .at_least = log.first().prev()});
+      state_.outbox.output().snapshots_needed.push_back({.to = asker, .at_least = log.first().prev(), .from = from});
     }
     return;
   }

@@ -18,6 +18,7 @@ Mastership::Mastership(AcceptorState& state, Learner& learner, PromiseSet promis
     if (Progress* const peer = find(id)) peer->report(committed, committed, consensus::kNoStamp.sent);
   }
   wait_to_learn();
+  give_way_at_ = learn_by_;
   send_heartbeats();
   if (behind()) ask_teacher();
 }
@@ -35,7 +36,8 @@ Mastership::Mastership(AcceptorState& state, Learner& learner, const Mastership&
       noted_by_(other.noted_by_),
       teacher_(other.teacher_),
       ask_at_(other.ask_at_),
-      learn_by_(other.learn_by_) {}
+      learn_by_(other.learn_by_),
+      give_way_at_(other.give_way_at_) {}
 
 void Mastership::fold(consensus::StateFold& fold) const {
   Lead::fold(fold);
@@ -45,6 +47,7 @@ void Mastership::fold(consensus::StateFold& fold) const {
     fold.add(teacher_);
     fold.remaining(ask_at_);
     fold.remaining(learn_by_);
+    fold.remaining(give_way_at_);
   }
   fold.add(first_own_, proposed_, change_, promises_.last());
   for (const auto& [id, peer] : peers()) fold.add(promises_.complete().test(id.value), asked_.test(id.value));
@@ -56,18 +59,40 @@ void Mastership::wait_to_learn() {
   learn_by_ = state_.now + state_.distance.added_to(state_.config.election_timeout_max);
 }
 
+void Mastership::wait_to_ask() {
+  ask_at_ = state_.now + state_.distance.added_to(state_.config.heartbeat * 2);
+}
+
 void Mastership::ask_teacher() {
   std::vector<ReplicaId> teachers = promises_.who_committed(promises_.committed());
   CONCLAVE_ASSERT(!teachers.empty());
   learner_.ask(teachers[teacher_++ % teachers.size()]);
-  ask_at_ = state_.now + state_.distance.added_to(state_.config.heartbeat * 2);
+  wait_to_ask();
 }
 
 void Mastership::taught(ReplicaId from) {
   wait_to_learn();
   if (!behind()) return;
   learner_.ask(from);
-  ask_at_ = state_.now + state_.distance.added_to(state_.config.heartbeat * 2);
+  wait_to_ask();
+}
+
+void Mastership::link_busy(const consensus::LinkBusy& link) {
+  Lead::link_busy(link);
+  if (!behind() || link.with != consensus::LinkBusy::With::incoming_entries) return;
+  wait_to_learn();
+  wait_to_ask();
+}
+
+// The teacher can serve at once, while this replica may need minutes to learn over a slow link. A witness cannot serve,
+// and the teacher may not react, so learning continues.
+void Mastership::give_way_to_teacher() {
+  give_way_at_ = state_.now + state_.distance.added_to(state_.config.election_timeout_max);
+  for (const ReplicaId teacher : promises_.who_committed(promises_.committed())) {
+    if (!votes(teacher) || state_.memberships.current().is_witness(teacher)) continue;
+    CONCLAVE_PROBE("paxos.gives-way-to-its-teacher");
+    return give_way_to(teacher);
+  }
 }
 
 // ---------------------------------------------------------------- stage synchronise
@@ -138,22 +163,24 @@ void Mastership::append_noops_to(Index last) {
 }
 
 // Slots below first_own_ are committed: proposing their chosen values again under our ballot is what P2c asks for.
-void Mastership::pump(ReplicaId to, Progress& peer) {
-  const bool votes = state_.quorum().is_voter(to) && !abstains(to);
+void Mastership::send_entries(ReplicaId to, std::vector<Entry> entries) {
   const Index committed = state_.log.committed();
-  const Index end = votes && stage_ != Stage::learn ? std::max(proposed_, committed) : committed;
+  if (!votes(to)) return state_.outbox.send(to, Learned{.committed = committed, .entries = std::move(entries)});
+  for (Entry& entry : entries) entry.ballot = ballot();
+  state_.outbox.send(
+      to, Accept{.ballot = ballot(), .committed = committed, .stamp = stamp(), .entries = std::move(entries)});
+}
+
+void Mastership::pump(ReplicaId to, Progress& peer) {
+  const bool is_voter = votes(to);
+  const Index committed = state_.log.committed();
+  const Index end = is_voter && stage_ != Stage::learn ? std::max(proposed_, committed) : committed;
   while (peer.placed() && peer.next() <= end) {
-    if (peer.needs_snapshot(state_.log.first())) return request_snapshot(to, peer, state_.log.first().prev());
+    if (peer.needs_old_entries(state_.log.first())) return request_old_entries(to, peer, state_.log.first().prev());
     std::vector<Entry> entries = next_entries(peer, state_.log, end);
     if (entries.empty()) return;
-    if (votes) {
-      for (Entry& entry : entries) entry.ballot = ballot();
-      state_.outbox.send(
-          to, Accept{.ballot = ballot(), .committed = committed, .stamp = stamp(), .entries = std::move(entries)});
-      told(committed);
-    } else {
-      state_.outbox.send(to, Learned{.committed = committed, .entries = std::move(entries)});
-    }
+    send_entries(to, std::move(entries));
+    if (is_voter) told(committed);
   }
 }
 
@@ -286,6 +313,7 @@ void Mastership::read(uint64_t token) {
 void Mastership::tick() {
   beat();
   if (behind() && state_.now >= ask_at_) ask_teacher();
+  if (stage_ == Stage::learn && behind() && state_.now >= give_way_at_) give_way_to_teacher();
   if (stage_ != Stage::learn && !has_promises()) ask_promises();
   feed();
 }
@@ -293,6 +321,7 @@ void Mastership::tick() {
 void Mastership::stood_still(Duration time) {
   Lead::stood_still(time);
   learn_by_ = learn_by_ + time;
+  give_way_at_ = give_way_at_ + time;
 }
 
 const char* Mastership::lost() const {

@@ -10,6 +10,7 @@
 //      synchronise on.
 //   2  Stage serve begins only when every slot that may have been chosen before is committed (E4, B25).
 //   3  Nothing is proposed behind a membership before that is chosen, nor before a quorum of it has promised.
+//   4  A master that cannot learn within an election timeout asks a voter that knows more to take over.
 // Pure.
 #pragma once
 
@@ -40,6 +41,7 @@ class Mastership final : public consensus::Lead {
   void on(ReplicaId from, const HeartbeatAck& message);
   // `from` answered a Learn of ours; the learner has taken it in.
   void taught(ReplicaId from);
+  void link_busy(const consensus::LinkBusy& link) override;
   void tick() override;
   void stood_still(Duration time) override;
   const char* lost() const override;
@@ -58,6 +60,10 @@ class Mastership final : public consensus::Lead {
  private:
   void ask_teacher();
   void wait_to_learn();
+  void wait_to_ask();
+  void give_way_to_teacher();
+  bool votes(ReplicaId peer) const { return state_.quorum().is_voter(peer) && !abstains(peer); }
+  void send_entries(ReplicaId to, std::vector<Entry> entries);
   void synchronise();
   void propose_again();
   void ask_promise(ReplicaId acceptor);
@@ -82,6 +88,9 @@ class Mastership final : public consensus::Lead {
   bool takes(const Blob& payload) override;
   void append(consensus::EntryKind kind, std::vector<Blob> payloads) override;
   void pump(ReplicaId to, Progress& peer) override;
+  void send_old_entries(ReplicaId to, Ballot /*before*/, std::vector<Entry> entries) override {
+    send_entries(to, std::move(entries));
+  }
   void send_heartbeat(ReplicaId to, const Progress& peer) override;
   void send_committed(ReplicaId to, const Progress& peer) override;
   void send_stand(ReplicaId to) override { state_.outbox.send(to, TransferNow{.ballot = ballot()}); }
@@ -98,6 +107,7 @@ class Mastership final : public consensus::Lead {
   size_t teacher_ = 0;
   Instant ask_at_;  // while behind(), as the next
   Instant learn_by_;
+  Instant give_way_at_;  // in the stage learn
 };
 
 }  // namespace conclave::paxos

@@ -145,6 +145,7 @@ void MultiPaxos::on(ReplicaId from, Prepare&& message) {
     state_.outbox.output().snapshots_needed.push_back({.to = from, .at_least = state_.log.first().prev()});
     return;
   }
+  if (message.ballot == state_.promised && state_.has_backlog(from)) return;  // The promise is still on its way.
   if (message.ballot > state_.promised) {
     step_down(message.proof ? "transferred leadership" : "this replica voted in a later ballot (term)");
     follower_.forget();
@@ -161,6 +162,16 @@ void MultiPaxos::on(ReplicaId from, Prepare&& message) {
 void MultiPaxos::on(ReplicaId from, Promise&& message) {
   if (mastership_) return mastership_->on(from, message);
   campaign_.on(from, message);
+}
+
+// A promise with entries can take longer than an election timeout. Both sides wait for as long as it moves.
+void MultiPaxos::link_busy(const consensus::LinkBusy& link) {
+  using With = consensus::LinkBusy::With;
+  if (link.with == With::incoming_entries) return campaign_.promise_arrives(link.peer);
+  const bool is_promising = link.peer == state_.promised.replica && follower_.ballot() != state_.promised;
+  if (link.with != With::outgoing || !is_promising || !state_.has_backlog(link.peer)) return;
+  follower_.help_nobody_else();
+  campaign_.master_lives();
 }
 
 void MultiPaxos::on(ReplicaId from, Nack&& message) {
@@ -235,6 +246,14 @@ void MultiPaxos::on(ReplicaId from, Learn&& message) {
   const bool snapshot_allowed = !snapshot_at_ || state_.now >= *snapshot_at_ + kSnapshotPause;
   if (message.from < state_.log.first() && snapshot_allowed) snapshot_at_ = state_.now;
   learner_.answer(from, message.from, snapshot_allowed);
+}
+
+void MultiPaxos::answer_request(const consensus::EntriesRead& read) {
+  if (state_.has_backlog(read.needed.to)) return;
+  const consensus::LogExcerpt& excerpt = *read.excerpt;
+  state_.outbox.send(read.needed.to, Learned{.committed = state_.log.committed(),
+                                             .entries = excerpt.run(read.needed.from, excerpt.last(),
+                                                                    state_.config.message_bytes_max)});
 }
 
 void MultiPaxos::on(ReplicaId from, Learned&& message) {

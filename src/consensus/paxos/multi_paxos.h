@@ -44,6 +44,8 @@ class MultiPaxos final : public consensus::EngineBase {
   void release(Index upto) override { state_.release(upto); }
   void install(const consensus::SnapshotInstalled& snapshot) override;
   void found(const std::vector<consensus::Member>& founders) override;
+  void link_busy(const consensus::LinkBusy& link) override;
+  void answer_request(const consensus::EntriesRead& read) override;
   void settle() override;
 
   void on(ReplicaId from, PreVote&& message);

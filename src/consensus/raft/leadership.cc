@@ -10,17 +10,19 @@ Leadership::Leadership(ServerState& state)
     : LogLead(state, state.promised), state_(state), first_own_(state.log.last().next()) {
   append(consensus::EntryKind::noop, {Blob()});
   // Whose log is as ours needs no question first.
-  for (const auto& [id, peer] : peers()) send_entries(id, first_own_.prev(), {*state_.log.at(first_own_)});
+  const Index prev = first_own_.prev();
+  for (const auto& [id, peer] : peers())
+    send_entries(id, prev, state_.log.ballot_at(prev), {*state_.log.at(first_own_)});
   rest_heartbeats();
   measure();
 }
 
 // ---------------------------------------------------------------- replication (5.3)
 
-void Leadership::send_entries(ReplicaId to, Index prev, std::vector<Entry> entries) {
+void Leadership::send_entries(ReplicaId to, Index prev, Ballot prev_ballot, std::vector<Entry> entries) {
   state_.outbox.send(to, Append{.ballot = ballot(),
                                 .prev_index = prev,
-                                .prev_ballot = state_.log.ballot_at(prev),
+                                .prev_ballot = prev_ballot,
                                 .committed = state_.log.committed(),
                                 .last = state_.log.last(),
                                 .stamp = stamp(),

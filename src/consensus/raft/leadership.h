@@ -37,9 +37,9 @@ class Leadership final : public consensus::LogLead {
 
  private:
   // AppendEntries.
-  void send_entries(ReplicaId to, Index prev, std::vector<Entry> entries) override;
+  void send_entries(ReplicaId to, Index prev, Ballot prev_ballot, std::vector<Entry> entries) override;
   void tell_committed(ReplicaId to) override {
-    state_.outbox.send(to, Committed{.ballot = ballot(), .committed = state_.log.committed()});
+    state_.outbox.send_behind_entries(to, Committed{.ballot = ballot(), .committed = state_.log.committed()});
   }
   void send_stand(ReplicaId to) override { state_.outbox.send(to, TimeoutNow{.ballot = ballot()}); }
 

@@ -409,7 +409,12 @@ TEST(Section8, UnderALeaseItNeedNotAsk) {
 TEST(Section7, AFollowerThatIsTooFarBehindNeedsASnapshot) {
   One a({.hard_state = {.promised = of(1, ReplicaId())}, .snapshot_index = Index(9), .snapshot_ballot = kB1});
   a.lead();
-  const Output output = a.get(kB, Conflict{of(2, kA), Index(9), Index(3), 1, {a.now, 0}});
+  const auto questions = sent<Append>(a.get(kB, Conflict{of(2, kA), Index(9), Index(3), 1, {a.now, 0}}).send);
+  EXPECT_EQ(questions.at(0).prev_index, Index()) << "The answer tells how much of its log is committed.";
+  const Output output =
+      a.get(kB, Appended{.ballot = of(2, kA), .received = Index(3), .durable = Index(3), .stamp = {a.now, 0}});
+  ASSERT_THAT(output.entries_needed, SizeIs(1));
+  EXPECT_EQ(output.entries_needed[0].from, Index(4));
   ASSERT_THAT(output.snapshots_needed, SizeIs(1));
   EXPECT_EQ(output.snapshots_needed[0].to, kB);
   EXPECT_EQ(output.snapshots_needed[0].at_least, Index(9));
@@ -418,7 +423,8 @@ TEST(Section7, AFollowerThatIsTooFarBehindNeedsASnapshot) {
 TEST(Section7, NoCommonEntryInMemoryNeedsASnapshotToo) {
   One a({.hard_state = {.promised = of(3, ReplicaId())}, .snapshot_index = Index(9), .snapshot_ballot = kB3});
   a.lead();
-  const Output output = a.get(kB, Conflict{of(4, kA), Index(9), Index(9), 2, {a.now, 0}});
+  a.get(kB, Conflict{of(4, kA), Index(9), Index(9), 2, {a.now, 0}});
+  const Output output = a.get(kB, Appended{.ballot = of(4, kA), .stamp = {a.now, 0}});
   EXPECT_THAT(output.snapshots_needed, SizeIs(1));
 }
 // "If instead the follower receives a snapshot that describes a prefix of its log, then log entries covered by the

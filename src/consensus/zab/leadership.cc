@@ -19,11 +19,11 @@ void Leadership::fold(consensus::StateFold& fold) const {
 
 // ---------------------------------------------------------------- synchronisation and broadcast
 
-void Leadership::send_entries(ReplicaId to, Index prev, std::vector<Entry> entries) {
+void Leadership::send_entries(ReplicaId to, Index prev, Ballot prev_ballot, std::vector<Entry> entries) {
   if (!entries.empty() && prev < history_ && CONCLAVE_PLANT(history_not_passed_on)) return;
   state_.outbox.send(to, Proposals{.ballot = ballot(),
                                    .prev_index = prev,
-                                   .prev_ballot = state_.log.ballot_at(prev),
+                                   .prev_ballot = prev_ballot,
                                    .history = history_,
                                    .committed = state_.log.committed(),
                                    .last = state_.log.last(),

@@ -38,9 +38,9 @@ class Leadership final : public consensus::LogLead {
 
  private:
   // Proposals.
-  void send_entries(ReplicaId to, Index prev, std::vector<Entry> entries) override;
+  void send_entries(ReplicaId to, Index prev, Ballot prev_ballot, std::vector<Entry> entries) override;
   void tell_committed(ReplicaId to) override {
-    state_.outbox.send(to, Commit{.ballot = ballot(), .committed = state_.log.committed()});
+    state_.outbox.send_behind_entries(to, Commit{.ballot = ballot(), .committed = state_.log.committed()});
   }
   void send_stand(ReplicaId to) override { state_.outbox.send(to, LeadNow{.ballot = ballot()}); }
   bool ready_to_vote(ReplicaId id) const override { return in_step(id) && LogLead::ready_to_vote(id); }

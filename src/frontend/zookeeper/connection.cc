@@ -327,6 +327,7 @@ void Connection::establish_or_refuse(bool known, int64_t timeout_ms) {
 void Connection::establish(int64_t timeout_ms) {
   timeout_ms_ = timeout_ms;
   const Instant now = hub_->clock.now();
+  client_.patience = Duration::millis(timeout_ms) / 3;
   heartbeats_ = Heartbeats(Duration::millis(timeout_ms), asked_at_);
   if (!client_.local && !client_.read_only && heartbeats_.must_close(now)) {
     return close_now("the master took nearly the whole session timeout to grant the session", log::Level::info);
@@ -393,6 +394,7 @@ bool Connection::check_deadlines(Instant now) {
     if (partial_since_) partial_since_ = now;
     if (is_established()) touch_session(now);
   }
+  const bool lacks_master = is_established() && !client_.read_only && !parts_at_ && hub_->replica.waiting_for_master();
   if (state_ == State::greeting && now >= deadline_) {
     close_now("timed out waiting for the connect request", log::Level::info);
   } else if (partial_since_ && now - *partial_since_ >= limits.partial_frame_timeout) {
@@ -402,10 +404,19 @@ bool Connection::check_deadlines(Instant now) {
   } else if (is_in_doubt(now) && heartbeats_.must_close(now)) {
     close_now("the session may expire soon: the master has confirmed no recent heartbeat of this client",
               log::Level::info);
+  } else if (lacks_master && !waits_for_master()) {
+    close_now("this replica has had no master for a third of the session timeout", log::Level::info);
   }
-  deadline_watched_ =
-      state_ == State::greeting || (!is_closed() && (partial_since_ || parts_at_ || waits || is_in_doubt(now)));
+  deadline_watched_ = state_ == State::greeting ||
+                      (!is_closed() && (partial_since_ || parts_at_ || waits || lacks_master || is_in_doubt(now)));
   return deadline_watched_;
+}
+
+bool Connection::waits_for_master() {
+  const auto waited = hub_->replica.waiting_for_master();
+  if (!waited || *waited >= client_.patience || !is_established() || client_.read_only) return false;
+  watch_deadline();
+  return true;
 }
 
 void Connection::finish(std::string_view reason) {

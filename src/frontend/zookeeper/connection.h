@@ -77,6 +77,9 @@ class Connection final : public env::StreamHandler, private PipelineHost, privat
   // Deadlines of connect, of partial frames, of heartbeats, and of clients of a replica that has left the cell. False:
   // there is none at present.
   bool check_deadlines(Instant now);
+  // Returns whether the connection stays open although the replica has no master, and sets its deadline if so. It stays
+  // for a third of its session timeout, which leaves the client two thirds to find another replica.
+  bool waits_for_master();
   // Sends a whole frame that answers no request. REQUIRES: it is established.
   void send_event(BytesView frame);
   // The same if more events may follow in later turns: a few kilobytes leave together. True: ask_for_flush() must

@@ -89,6 +89,34 @@ TEST_F(HeartbeatsTest, ASessionThatIsGrantedTooLateIsNotReported) {
   EXPECT_TRUE(client.quiet());
 }
 
+TEST_F(HeartbeatsTest, AClientWaitsForAMasterForAThirdOfItsTimeout) {
+  TestClient patient = holder();
+  TestClient hasty = open();
+  ASSERT_TRUE(hasty.connect({.timeout_ms = 6000}));
+  replica.masterless_for = Duration::seconds(2);
+  replica.set_serving(false);
+  wait_ms(300);
+  EXPECT_TRUE(hasty.closed());
+  EXPECT_FALSE(patient.closed());
+  EXPECT_FALSE(open().connect());
+  replica.masterless_for = Duration::seconds(4);
+  wait_ms(300);
+  EXPECT_TRUE(patient.closed());
+}
+
+TEST_F(HeartbeatsTest, AWaitingClientContinuesWithTheMasterAndLeavesAFailedReplica) {
+  TestClient client = holder();
+  for (const bool finds_master : {true, false}) {
+    replica.masterless_for = Duration::seconds(2);
+    replica.set_serving(false);
+    wait_ms(500);
+    replica.masterless_for.reset();
+    replica.set_serving(finds_master);
+    wait_ms(500);
+    EXPECT_EQ(client.closed(), !finds_master);
+  }
+}
+
 TEST_F(HeartbeatsTest, ReadOnlyClientsNeedNoMaster) {
   start({.read_only_mode_enabled = true});
   replica.set_serving(false);

@@ -272,8 +272,9 @@ void Server::on_state_replaced() {
 void Server::on_serving_changed(bool serving) {
   // Read-only clients look for a replica that serves again; all others for one that still does.
   const size_t closed = close_all(serving ? "read-only mode has ended" : "this replica has stopped serving clients",
-                                  [serving](const Connection& connection) {
-                                    return serving ? connection.is_read_only() : !connection.is_parting();
+                                  [serving](Connection& connection) {
+                                    if (serving) return connection.is_read_only();
+                                    return !connection.is_parting() && !connection.waits_for_master();
                                   });
   if (closed > 0) {
     log::info("zookeeper",

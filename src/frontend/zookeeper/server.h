@@ -104,7 +104,7 @@ class Server final : public replica::ReplicaObserver, private ConnectionHost, pr
   void pause_applying(bool is_paused) override;
 
   void tell_followers(const state::Applied& applied);
-  // Silences the open connections for which `which(const Connection&)` is true, closes them in slices, and returns
+  // Silences the open connections for which `which(Connection&)` is true, closes them in slices, and returns
   // their number. `reason` is a literal.
   template <class Which>
   size_t close_all(std::string_view reason, Which which);

@@ -81,7 +81,7 @@ class NoPeers final : public env::PeerNetwork {
  public:
   void set_peers(env::PeerTable) override {}
   void start() override {}
-  void send(ReplicaId, Bytes) override {}
+  void transmit(ReplicaId, Bytes, env::PeerLane) override {}
   bool connected(ReplicaId) const override { return false; }
 };
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <iterator>
 #include <sys/epoll.h>
 #include <utility>
 
@@ -10,6 +11,15 @@
 #include "os/network/listener.h"
 
 namespace conclave::os {
+namespace {
+
+env::NameCache::Hosts hosts_of(const std::vector<SocketAddress>& addresses) {
+  env::NameCache::Hosts hosts;
+  for (const SocketAddress& one : addresses) hosts.push_back(one.numeric().host);
+  return hosts;
+}
+
+}  // namespace
 
 // One attempt to connect: resolve, then try each address in turn, each with its share of the time that is left.
 class Network::Connector final : private Watcher {
@@ -42,10 +52,14 @@ class Network::Connector final : private Watcher {
       timer_ = 0;
       finish(std::unexpected(error_));
     });
-    network_.resolver_->resolve(address_, [this, alive = alive_](Result<std::vector<SocketAddress>> found) {
+    using IfUnknown = env::NameCache::IfUnknown;
+    const IfUnknown if_unknown = options_.verifies_peer ? IfUnknown::use_remembered : IfUnknown::fail;
+    network_.names_.resolve(address_.host, if_unknown, [this, alive = alive_](Result<env::NameCache::Hosts> found) {
       if (!*alive) return;
       if (!found) return finish(std::unexpected(found.error()));
-      candidates_ = std::move(*found);
+      for (const std::string& host : *found) {
+        std::ranges::copy(resolve_literal({.host = host, .port = address_.port}), std::back_inserter(candidates_));
+      }
       try_next();
     });
   }
@@ -155,18 +169,25 @@ void Network::resolve(const env::Address& address, Duration timeout, Resolved do
     finish_look_up(id, fail(ErrorKind::timed_out, late));
   });
   look_ups_.emplace(id, LookUp{.done = std::move(done), .timer = timer});
-  auto found = [this, id, alive = alive_](Result<std::vector<SocketAddress>> result) {
+  auto found = [this, id, port = address.port, alive = alive_](Result<env::NameCache::Hosts> hosts) {
     if (!*alive) return;
-    if (!result) return finish_look_up(id, std::unexpected(result.error()));
+    if (!hosts) return finish_look_up(id, std::unexpected(hosts.error()));
     std::vector<env::Address> addresses;
-    for (const SocketAddress& one : *result) addresses.push_back(one.numeric());
+    for (std::string& host : *hosts) addresses.push_back({.host = std::move(host), .port = port});
     finish_look_up(id, std::move(addresses));
   };
-  if (auto literal = resolve_literal(address); !literal.empty()) {
-    loop_.post([found, literal = std::move(literal)]() mutable { found(std::move(literal)); });
+  if (const auto literal = resolve_literal(address); !literal.empty()) {
+    loop_.post([found, hosts = hosts_of(literal)] { found(hosts); });
   } else {
-    resolver_->resolve(address, std::move(found));
+    names_.resolve(address.host, env::NameCache::IfUnknown::fail, std::move(found));
   }
+}
+
+void Network::look_up(const std::string& name, env::NameCache::Done done) {
+  resolver_->resolve({.host = name}, [done = std::move(done)](const Result<std::vector<SocketAddress>>& found) mutable {
+    if (!found) return done(std::unexpected(found.error()));
+    done(hosts_of(*found));
+  });
 }
 
 void Network::finish_look_up(uint64_t id, Result<std::vector<env::Address>> found) {

@@ -5,7 +5,9 @@
 #include <map>
 #include <memory>
 
+#include "env/link/name_cache.h"
 #include "env/network.h"
+#include "os/clock.h"
 #include "os/loop.h"
 #include "os/network/resolver.h"
 #include "os/network/socket.h"
@@ -40,6 +42,7 @@ class Network final : public env::Network {
   const Newcomers* newcomers() const { return newcomers_.get(); }
   // Look-ups on their way, those that timed out included.
   size_t lookups_waiting() const { return resolver_->busy(); }
+  std::string resolver_trouble(const std::string& name) const { return names_.trouble_with(name); }
 
  private:
   class Connector;
@@ -47,10 +50,13 @@ class Network final : public env::Network {
     Resolved done;
     env::TimerId timer = 0;
   };
+  void look_up(const std::string& name, env::NameCache::Done done);
   void finish_look_up(uint64_t id, Result<std::vector<env::Address>> found);
 
   Loop& loop_;
   std::unique_ptr<Resolver> resolver_;
+  Clock clock_;
+  env::NameCache names_{clock_, loop_, std::bind_front(&Network::look_up, this)};
   std::shared_ptr<Newcomers> newcomers_;
   MakeStream make_stream_;
   std::map<uint64_t, std::unique_ptr<Connector>> connectors_;

@@ -25,7 +25,8 @@ Result<std::vector<SocketAddress>> look_up(const env::Address& address, int flag
   const int code = getaddrinfo(host, std::to_string(address.port).c_str(), &hints, &found);
   if (code != 0) {
     const std::string words = code == EAI_SYSTEM ? errno_words(errno) : gai_strerror(code);
-    return fail(ErrorKind::not_found, "resolve " + address.host + ": " + words);
+    const bool has_failed = code == EAI_AGAIN || code == EAI_FAIL || code == EAI_SYSTEM || code == EAI_MEMORY;
+    return fail(has_failed ? ErrorKind::unavailable : ErrorKind::not_found, "resolve " + address.host + ": " + words);
   }
   std::vector<SocketAddress> addresses;
   for (const addrinfo* it = found; it != nullptr; it = it->ai_next) {

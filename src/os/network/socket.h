@@ -34,6 +34,8 @@ using MakeStream =
 struct TcpOptions {
   // For long-lived connections whose death must show soon: keepalive, and TCP_USER_TIMEOUT of this length. 0: neither.
   Duration dead_after{0};
+  // The caller checks whom it has reached, so the last address of a name is tried even if the name no longer exists.
+  bool verifies_peer = false;
   // May have the last descriptors of this process (open_files.h).
   bool may_use_reserve = false;
   // Counts accepted connections until their first request; null: there is no limit on silent ones.
@@ -42,6 +44,7 @@ struct TcpOptions {
 };
 
 // Resolves a literal address at once; blocks in DNS for a name. An empty host means every local address.
+// Errors: not_found (the name has no address), unavailable (the resolver has failed).
 Result<std::vector<SocketAddress>> resolve(const env::Address& address, bool passive);
 // The literal address, or nothing if the host is a name.
 std::vector<SocketAddress> resolve_literal(const env::Address& address);

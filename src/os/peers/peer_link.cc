@@ -17,7 +17,8 @@ PeerLink::PeerLink(Loop& loop, PeerLinkOwner& owner, std::unique_ptr<env::Stream
       remote_(stream_->peer()),
       dialled_(expected != ReplicaId()),
       peer_(expected),
-      reader_(frame_bytes_max) {
+      reader_(frame_bytes_max),
+      lanes_(clock_, *this, frame_bytes_max) {
   handshake_timer_ = loop_.schedule(handshake_timeout, [this] {
     handshake_timer_ = 0;
     fail_with(Error{ErrorKind::timed_out, "handshake timed out"});
@@ -29,15 +30,21 @@ PeerLink::~PeerLink() {
   if (handshake_timer_ != 0) loop_.cancel(handshake_timer_);
 }
 
-void PeerLink::open(ReplicaId peer) {
+void PeerLink::open(ReplicaId peer, bool has_lanes) {
   peer_ = peer;
+  has_lanes_ = has_lanes;
   open_ = true;
   stream_->keep();
   stream_->set_priority(env::Priority::peer);
   loop_.cancel(std::exchange(handshake_timer_, 0));
 }
 
-void PeerLink::send_frame(Bytes frame) {
+void PeerLink::send_frame(Bytes frame, env::PeerLane lane) {
+  if (!has_lanes_) return write(std::move(frame));
+  lanes_.send(std::move(frame), lane);
+}
+
+void PeerLink::write(Bytes frame) {
   Bytes head;
   head.reserve(kFrameHeaderBytes + (frame.size() < kCopyBelow ? frame.size() : 0));
   append_frame_header(&head, sent_frames_++, frame);
@@ -77,11 +84,21 @@ void PeerLink::on_data(BytesView bytes) {
   }
   if (owner_ == nullptr || bytes.empty()) return;
   if (!open_) return fail_with(Error{ErrorKind::corrupt, "received data before the end of the handshake"});
-  const auto fed = reader_.feed(bytes, [this](BytesView frame) {
-    owner_->on_frame(*this, frame);
-    return owner_ != nullptr;
+  Result<> taken;
+  bool has_frame = false;
+  const auto fed = reader_.feed(bytes, [&](BytesView frame) {
+    has_frame = true;
+    if (has_lanes_) {
+      taken = lanes_.receive(frame);
+    } else {
+      deliver(frame);
+    }
+    return taken && owner_ != nullptr;
   });
-  if (!fed) fail_with(fed.error());
+  if (!fed || !taken) return fail_with(fed ? taken.error() : fed.error());
+  if (has_frame || owner_ == nullptr) return;
+  if (has_lanes_) lanes_.on_partial_frame();
+  on_activity(env::LinkActivity::receiving);
 }
 
 void PeerLink::on_closed(const Error& reason) {

@@ -102,7 +102,20 @@ uint64_t Peers::features(ReplicaId id) const {
   return it != peers_.end() ? it->second.features : 0;
 }
 
-void Peers::send(ReplicaId to, Bytes frame) {
+size_t Peers::queued_bytes(ReplicaId peer, env::PeerLane lane) const {
+  return connected(peer) ? peers_.at(peer).link->lanes().queued_bytes(lane) : 0;
+}
+
+env::LinkTrouble Peers::trouble(ReplicaId peer) const {
+  const auto it = peers_.find(peer);
+  if (it == peers_.end()) return {};
+  const PeerLink* const link = it->second.link.get();
+  return {.resolver = link == nullptr ? network_.resolver_trouble(it->second.address.host) : "",
+          .stalls = it->second.stalls.get(clock_.now()),
+          .saturated_bytes_per_second = link == nullptr ? std::nullopt : link->lanes().saturated_bytes_per_second()};
+}
+
+void Peers::transmit(ReplicaId to, Bytes frame, env::PeerLane lane) {
   const auto it = peers_.find(to);
   if (it == peers_.end()) return;
   Peer& peer = it->second;
@@ -113,7 +126,10 @@ void Peers::send(ReplicaId to, Bytes frame) {
   const bool too_long = frame.size() > peer.frame_bytes_max;
   // A long frame counts for half of the queue: it must leave some time.
   const size_t takes = std::min(frame.size(), options_.queue_bytes_max / 2);
-  if (too_long || peer.link->unsent_bytes() + takes > options_.queue_bytes_max) {
+  // Bulk data must not push a heartbeat out of the queue.
+  const env::PeerLanes& lanes = peer.link->lanes();
+  const size_t overtaken = lane == env::PeerLane::urgent ? lanes.queued_bytes() - lanes.queued_bytes(lane) : 0;
+  if (too_long || peer.link->unsent_bytes() - overtaken + takes > options_.queue_bytes_max) {
     ++peer.frames_dropped;
     ++peer.traffic.send_failures;
     if (may_log("dropped " + to_string(to))) {
@@ -125,7 +141,7 @@ void Peers::send(ReplicaId to, Bytes frame) {
     return;
   }
   peer.traffic.sent_bytes += frame.size();
-  peer.link->send_frame(std::move(frame));
+  peer.link->send_frame(std::move(frame), lane);
 }
 
 std::map<ReplicaId, PeerTraffic> Peers::traffic() const {
@@ -151,7 +167,7 @@ void Peers::dial(ReplicaId id) {
   const bool elsewhere = peer->second.also_at.port != 0 && peer->second.failures % 2 == 1;
   const env::Address& address = elsewhere ? peer->second.also_at : peer->second.address;
   const std::string& member_host = peer->second.address.host;  // whose certificate it must have there, too
-  network_.connect(address, options_.connect_timeout, TcpOptions{.dead_after = options_.dead_after},
+  network_.connect(address, options_.connect_timeout, dial_options(),
                    [this, alive = alive_, id, host = member_host](Result<std::unique_ptr<env::Stream>> stream) {
                      if (!*alive || !peers_.contains(id)) return;
                      if (!stream) return dial_failed(id, stream.error());
@@ -190,7 +206,7 @@ void Peers::knock(ReplicaId id) {
 }
 
 void Peers::knock_at(const env::Address& address, ReplicaId id) {
-  network_.connect(address, options_.connect_timeout, TcpOptions{.dead_after = options_.dead_after},
+  network_.connect(address, options_.connect_timeout, dial_options(),
                    [this, alive = alive_, id, host = address.host](Result<std::unique_ptr<env::Stream>> stream) {
                      if (!*alive || !stream) return;  // not there: it will connect when it starts
                      Hello hello = hello_to(id, Hello::Status::knock);
@@ -389,7 +405,7 @@ void Peers::adopt(PeerLink& link, ReplicaId id, const Hello& hello) {
   peer.features = hello.features;
   const bool takes_long_frames = (hello.features & env::kTakesLongFrames) != 0;
   peer.frame_bytes_max = std::min(options_.frame_bytes_max, takes_long_frames ? SIZE_MAX : kFrameBytesOnce);
-  link.open(id);
+  link.open(id, (hello.features & options_.features & env::kSplitsFrames) != 0);
   peer.link = std::move(owned);
   logged_.erase("unreachable " + to_string(id));
   log::info("os", "connected to a peer",
@@ -421,6 +437,7 @@ void Peers::on_link_closed(PeerLink& link, const Error& reason) {
     return;
   }
   log::info("os", "lost the connection to a peer", {{"peer", name_of(id)}, {"reason", reason.message}});
+  peers_.at(id).stalls.on_closed(reason, link.lanes().unconfirmed_bytes(), clock_.now());
   take_down(id);
   // A connection that did not last is dialled again with growing pauses: another process with our id may be taking it.
   Peer& peer = peers_.at(id);

@@ -1,7 +1,8 @@
 // env::PeerNetwork over TCP: one connection per pair of replicas carries both directions.
 //
 // In each pair the replica with the higher id connects and the other one accepts, so that two connections never race. A
-// lost connection is retried at once, then with growing pauses, and the name is resolved again each time (B15). A
+// lost connection is retried at once, then with growing pauses, and the name is resolved again each time (B15); if
+// the resolver is slow or fails, the last address is used (env/link/name_cache.h). A
 // replica knocks at those with a higher id that are not connected, to end their pauses early, and so that replicas with
 // an outdated membership learn of it. A new connection from a replica that still has an old one replaces it: its
 // process restarted before the end of the old one was noticed. Replicas of another cell or engine, with a wrong id or
@@ -18,6 +19,7 @@
 #include <vector>
 
 #include "base/random.h"
+#include "env/link/stall_count.h"
 #include "env/peers.h"
 #include "os/clock.h"
 #include "os/loop.h"
@@ -43,7 +45,7 @@ struct PeerOptions {
   uint64_t features = env::kTakesLongFrames | env::kSessionTimeoutsChange | env::kMembersByZxid | env::kKeepsPromises |
                       env::kKnowsFrontEnds | env::kTellsFigures | env::kHearsRanks | env::kComparesDigests |
                       env::kKnowsWitnesses | env::kKeepsKeys | env::kReadsFormat2 | env::kReadsFormat3 |
-                      env::kSendsVitals;
+                      env::kSendsVitals | env::kSplitsFrames | env::kPullsRanges | env::kHearsSuspicions;
 };
 
 // The frames exchanged with one peer, over all its connections.
@@ -64,7 +66,8 @@ class Peers final : public env::PeerNetwork, private PeerLinkOwner {
 
   void set_peers(env::PeerTable table) override;
   void start() override;
-  void send(ReplicaId to, Bytes frame) override;
+  size_t queued_bytes(ReplicaId peer, env::PeerLane lane) const override;
+  env::LinkTrouble trouble(ReplicaId peer) const override;
   bool connected(ReplicaId peer) const override;
   void disconnect(ReplicaId peer) override;
   uint64_t features(ReplicaId peer) const override;
@@ -99,11 +102,14 @@ class Peers final : public env::PeerNetwork, private PeerLinkOwner {
     uint64_t frames_dropped = 0;
     uint64_t features = 0;
     PeerTraffic traffic;
+    env::StallCount stalls;
   };
 
   static constexpr Duration kLogPause = Duration::seconds(30);
 
   Peers(Loop& loop, Network& network, uint64_t incarnation, PeerOptions options);
+  void transmit(ReplicaId to, Bytes frame, env::PeerLane lane) override;
+  TcpOptions dial_options() const { return {.dead_after = options_.dead_after, .verifies_peer = true}; }
   void dial_later(ReplicaId peer, Duration pause);
   void dial(ReplicaId peer);
   std::unique_ptr<PeerLink> link_to(ReplicaId id, const std::string& host, std::unique_ptr<env::Stream> stream);
@@ -131,6 +137,7 @@ class Peers final : public env::PeerNetwork, private PeerLinkOwner {
 
   void on_hello(PeerLink& link, const Hello& hello) override;
   void on_frame(PeerLink& link, BytesView frame) override;
+  void on_activity(PeerLink& link, env::LinkActivity activity) override { tell_activity(link.peer(), activity); }
   void on_link_closed(PeerLink& link, const Error& reason) override;
 
   Loop& loop_;

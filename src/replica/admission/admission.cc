@@ -165,7 +165,8 @@ void Admission::on_tick() {
     }
     if (!connected || (!reports && peer.sent.cell == roster_.cell_uid())) continue;
     const Credentials credentials = own(id, engine);
-    if (std::exchange(peer.sent, credentials) != credentials) world_.peers.send(id, encode(credentials));
+    if (std::exchange(peer.sent, credentials) != credentials)
+      world_.peers.send(id, encode(credentials), env::PeerLane::urgent);
   }
   // A disk can only be exchanged while its replica is down, so that is when its mark counts most.
   marks_.save(peer_left ? kMarksPauseMin : kMarksInterval);

@@ -83,7 +83,8 @@ void DigestCheck::report(Instant now) {
   const Bytes frame = encode(wire::peer::DigestReport{wrong_ ? std::vector<DigestMark>() : own_marks()});
   for (const consensus::Member& member : roster_.current().members) {
     if (member.id == self_ || member.witness || !world_.peers.connected(member.id)) continue;
-    if ((world_.peers.features(member.id) & env::kComparesDigests) != 0) world_.peers.send(member.id, frame);
+    if ((world_.peers.features(member.id) & env::kComparesDigests) != 0)
+      world_.peers.send(member.id, frame, env::PeerLane::urgent);
   }
 }
 

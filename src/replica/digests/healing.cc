@@ -119,7 +119,7 @@ void Healing::ask(const std::vector<ReplicaId>& sources, Instant now) {
   wait_for(fmt::format("a snapshot from replica {}", name_of(source_)));
   if (now < next_ask_) return;
   next_ask_ = now + kAskAgain;
-  world_.peers.send(source_, encode(wire::peer::StateWanted{floor_}));
+  world_.peers.send(source_, encode(wire::peer::StateWanted{floor_}), env::PeerLane::urgent);
 }
 
 void Healing::replace(const storage::SnapshotFile& file, Instant now) {

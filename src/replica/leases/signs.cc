@@ -26,13 +26,14 @@ void Signs::on_mastership_changed() {
 }
 
 void Signs::report(ReplicaId master) {
-  if (master == ReplicaId()) return;
+  // A long report may still be waiting for a slow link. The next one would repeat it.
+  if (master == ReplicaId() || world_.peers.queued_bytes(master, env::PeerLane::urgent) > 0) return;
   is_urgent_ = false;
   if (master != self_ && CONCLAVE_PLANT(touches_not_sent)) return unheard_.clear();
   const auto touches = unheard_.report();
   if (!touches) return;
   if (master == self_) return take(self_, *touches);
-  world_.peers.send(master, encode(*touches));
+  world_.peers.send(master, encode(*touches), env::PeerLane::urgent);
 }
 
 void Signs::flush(ReplicaId master) {
@@ -57,7 +58,7 @@ void Signs::on_read_granted(uint64_t token) {
     if (from == self_) {
       on_acknowledged(number);
     } else {
-      world_.peers.send(from, encode(wire::peer::TouchesHeard{.number = number}));
+      world_.peers.send(from, encode(wire::peer::TouchesHeard{.number = number}), env::PeerLane::urgent);
     }
   }
 }

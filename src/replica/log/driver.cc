@@ -48,13 +48,40 @@ void Driver::feed(consensus::EventBody body) {
 void Driver::drain() {
   draining_ = true;
   while (!queue_.empty()) {
-    const consensus::Event event{.now = world_.clock.now(), .body = std::move(queue_.front())};
+    consensus::EventBody body = std::move(queue_.front());
     queue_.pop_front();
-    consensus::Output output = engine_->step(event);
-    if (observer_ != nullptr) observer_->on_step(event, output);
-    perform(std::move(output));
+    if (!backlogs_.empty()) report_backlogs();
+    step(std::move(body));
   }
   draining_ = false;
+}
+
+void Driver::step(consensus::EventBody body) {
+  const consensus::Event event{.now = world_.clock.now(), .body = std::move(body)};
+  consensus::Output output = engine_->step(event);
+  if (observer_ != nullptr) observer_->on_step(event, output);
+  perform(std::move(output));
+}
+
+void Driver::report_backlogs() {
+  for (auto link = backlogs_.begin(); link != backlogs_.end();) {
+    const auto [peer, was_known] = *link;
+    const bool exists = has_backlog(peer);
+    link->second = exists;
+    link = exists ? std::next(link) : backlogs_.erase(link);
+    // A backlog that has come and gone may have been overtaken, too.
+    if (!was_known) step(consensus::LinkBacklog{.peer = peer, .exists = true});
+    if (!exists) step(consensus::LinkBacklog{.peer = peer, .exists = false});
+  }
+}
+
+void Driver::on_peer_activity(ReplicaId peer, env::LinkActivity activity) {
+  using With = consensus::LinkBusy::With;
+  if (!may_learn()) return;
+  feed(consensus::LinkBusy{.peer = peer,
+                           .with = activity == env::LinkActivity::delivering          ? With::outgoing
+                                   : activity == env::LinkActivity::receiving_ordered ? With::incoming_entries
+                                                                                      : With::incoming});
 }
 
 bool Driver::propose(std::vector<Blob> payloads, consensus::EntryKind kind) {
@@ -91,6 +118,7 @@ void Driver::perform(consensus::Output output) {
   if (!output.reads.empty()) handler_.on_reads_granted(output.reads);
   if (!output.reads_refused.empty()) handler_.on_reads_refused(output.reads_refused);
   if (std::ranges::find(output.refused, last_cookie_) != output.refused.end()) proposal_taken_ = false;
+  for (const consensus::EntriesNeeded& needed : output.entries_needed) handler_.on_entries_needed(needed);
   for (const consensus::SnapshotNeeded& needed : output.snapshots_needed) handler_.on_snapshot_needed(needed);
   if (output.role) handler_.on_role(*output.role);
 }
@@ -157,7 +185,10 @@ void Driver::drop_unapplied() {
 
 void Driver::send(const std::vector<consensus::Envelope>& messages) {
   for (const consensus::Envelope& envelope : messages) {
-    world_.peers.send(envelope.to, wire::peer::encode_engine_message(envelope.message));
+    const bool has_entries = !envelope.message.entries.empty();
+    world_.peers.send(envelope.to, wire::peer::encode_engine_message(envelope.message),
+                      has_entries || envelope.follows_entries ? env::PeerLane::ordered : env::PeerLane::urgent);
+    if (has_entries && has_backlog(envelope.to)) backlogs_.try_emplace(envelope.to, false);
   }
 }
 

@@ -8,9 +8,12 @@
 //   D3  After a failed write nothing is stepped, sent or applied any more (fail-stop, B36).
 //   D4  Applying takes a limited share of each turn, and may lag behind the engine, which never waits for it. While it
 //       lags much, persists are reported late, as by a slow disk, so that the master sends no more.
+//   D5  Messages without entries overtake those with entries. The engine knows before each event on which links that
+//       can happen (consensus::LinkBacklog).
 #pragma once
 
 #include <deque>
+#include <map>
 #include <memory>
 #include <vector>
 
@@ -35,6 +38,7 @@ class DriverHandler {
   virtual void on_reads_granted(const std::vector<consensus::ReadGrant>& reads) = 0;
   virtual void on_reads_refused(const std::vector<uint64_t>& tokens) = 0;
   virtual void on_role(const consensus::RoleChange& role) = 0;
+  virtual void on_entries_needed(const consensus::EntriesNeeded& /*needed*/) {}
   virtual void on_snapshot_needed(const consensus::SnapshotNeeded& needed) = 0;
   // The journal failed: the process must stop.
   virtual void on_fatal(const Error& error) = 0;
@@ -86,6 +90,7 @@ class Driver final : public env::PeerReceiver {
   void on_peer_frame(ReplicaId from, BytesView frame) override;
   void on_peer_up(ReplicaId peer) override { feed(consensus::PeerHint{.peer = peer, .up = true}); }
   void on_peer_down(ReplicaId peer) override { feed(consensus::PeerHint{.peer = peer, .up = false}); }
+  void on_peer_activity(ReplicaId peer, env::LinkActivity activity) override;
 
   struct Waiting {
     uint64_t persist;
@@ -94,6 +99,9 @@ class Driver final : public env::PeerReceiver {
 
   void perform(consensus::Output output);
   void drain();
+  void step(consensus::EventBody body);
+  void report_backlogs();
+  bool has_backlog(ReplicaId peer) const { return world_.peers.queued_bytes(peer, env::PeerLane::ordered) > 0; }
   void apply(const std::vector<consensus::Entry>& committed);
   env::Progress apply_one(const consensus::Entry& entry, Budget& budget);
   env::Progress apply_backlog(Budget& budget);
@@ -118,6 +126,7 @@ class Driver final : public env::PeerReceiver {
   uint64_t persist_durable_ = 0;
   std::deque<uint64_t> unreported_;  // durable (D4)
   std::deque<Waiting> waiting_;
+  std::map<ReplicaId, bool> backlogs_;  // The value says whether the engine knows of it.
   bool failed_ = false;
   std::deque<consensus::Entry> unapplied_;
   size_t unapplied_bytes_ = 0;

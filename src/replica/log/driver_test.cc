@@ -55,6 +55,7 @@ class SlowJournal final : public storage::Journal {
   void release(Index) override {}
   void adapt(const storage::JournalBudget& /*budget*/) override {}
   storage::JournalUsage usage() const override { return {}; }
+  storage::JournalExtent extent() const override { return {}; }
   void on_failure(std::move_only_function<void(Error)> handler) override { fail = std::move(handler); }
   storage::JournalFigures figures() const override { return {}; }
   storage::JournalHoldings holdings() const override { return {}; }
@@ -70,7 +71,9 @@ class NotedPeers final : public env::PeerNetwork {
  public:
   void set_peers(env::PeerTable /*table*/) override {}
   void start() override {}
-  void send(ReplicaId, Bytes frame) override { sent.push_back(wire::peer::decode_engine_message(frame)->type); }
+  void transmit(ReplicaId, Bytes frame, env::PeerLane) override {
+    sent.push_back(wire::peer::decode_engine_message(frame)->type);
+  }
   bool connected(ReplicaId) const override { return true; }
   std::vector<int> sent;
 };

@@ -4,66 +4,56 @@
 #include <utility>
 
 #include "base/log.h"
-#include "base/probe.h"
 #include "base/server_number.h"
 
 namespace conclave::replica {
 
-namespace {
-constexpr Duration kLaggardTimeout = Duration::seconds(30);  // a restart, or loading a snapshot, takes less
-}  // namespace
+void Laggards::on_snapshot_progress(ReplicaId peer, Index index) {
+  Peer& known = at(peer);
+  known = {
+      .moved = world_.clock.now(), .has = known.has, .snapshot = index, .needs_journal = true, .prefers_log = true};
+  catch_ups_.on_snapshot(peer, index);
+}
 
-void Laggards::on_served(ReplicaId id, Index index) {
-  Peer& peer = peers_[id];
-  peer = {.has = std::max(peer.has, index), .moved = world_.clock.now(), .snapshot = index};
-  catch_ups_.on_snapshot(id, index);
-  on_tick();
+void Laggards::on_waiting(ReplicaId peer) {
+  at(peer).moved = world_.clock.now();
+}
+
+void Laggards::on_reading(ReplicaId peer) {
+  if (stalled_for(peer) < kTimeout) at(peer).needs_journal = true;
 }
 
 void Laggards::on_tick() {
+  const Instant now = world_.clock.now();
   const consensus::EngineStatus engine = driver_.status();
   catch_ups_.on_tick(engine);
-  hear(engine);
-  const Index needless = keeper_.needless();
-  Index needed(UINT64_MAX);
-  for (auto& [id, peer] : peers_) {
-    if (peer.has >= needless) {
-      peer.moved = world_.clock.now();
-      peer.given_up = false;
-      if (peer.has > peer.snapshot) peer.snapshot = Index();
-    } else if (world_.clock.now() - peer.moved > kLaggardTimeout) {
-      give_up(id, "the lagging peer is making no progress in catching up");
-    }
-    if (!peer.given_up) needed = std::min(needed, peer.has);
-  }
-  for (auto& [id, peer] : peers_) {
-    if (peer.has != needed || needed >= needless || !keeper_.holds_too_much(peer.snapshot != Index())) continue;
-    CONCLAVE_PROBE("replica.peer-slower-than-the-cell");
-    give_up(id, "the log entries kept for the lagging peer would use too much memory");
-  }
-  keeper_.keep_for_peers(needed);
-}
-
-void Laggards::hear(const consensus::EngineStatus& engine) {
-  master_ = engine.role == consensus::Role::master;
   std::erase_if(peers_, [&](const auto& known) {
-    const auto& [id, peer] = known;
-    if (!master_) return peer.given_up;
-    return std::ranges::find(engine.peers, id, &consensus::EngineStatus::Peer::id) == engine.peers.end();
+    return std::ranges::find(engine.peers, known.first, &consensus::EngineStatus::Peer::id) == engine.peers.end();
   });
-  for (const consensus::EngineStatus::Peer& heard : engine.peers) {
-    Peer& peer = peers_[heard.id];
-    if (heard.match <= peer.has) continue;
-    peer.has = heard.match;
-    peer.moved = world_.clock.now();
+  Index needed(UINT64_MAX);
+  for (const consensus::EngineStatus::Peer& follower : engine.peers) {
+    Peer& peer = at(follower.id);
+    if (follower.match > std::exchange(peer.has, follower.match) || peer.has >= engine.committed) peer.moved = now;
+    const bool is_near = peer.has.next() >= engine.first_in_memory && peer.has >= peer.snapshot;
+    peer.prefers_log = (peer.prefers_log || is_near) && world_.peers.connected(follower.id);
+    if (peer.needs_journal && !is_near && now - peer.moved >= kTimeout) {
+      log::info("replica", "no longer keeping the journal for a peer that has stopped catching up",
+                {{"peer", name_of(follower.id)}, {"has", to_string(peer.has)}});
+    }
+    peer.needs_journal = peer.needs_journal && !is_near && now - peer.moved < kTimeout;
+    if (peer.needs_journal) needed = std::min(needed, std::max(peer.has, peer.snapshot));
   }
+  keeper_.keep_journal_from(needed);
 }
 
-void Laggards::give_up(ReplicaId id, const char* why) {
-  Peer& peer = peers_.at(id);
-  if (std::exchange(peer.given_up, true) || !master_) return;
-  log::info("replica", "no longer keeping log entries in memory for a lagging peer: it will need a snapshot",
-            {{"peer", name_of(id)}, {"has", to_string(peer.has)}, {"reason", why}});
+Duration Laggards::stalled_for(ReplicaId peer) const {
+  const auto known = peers_.find(peer);
+  return known == peers_.end() ? Duration{0} : world_.clock.now() - known->second.moved;
+}
+
+bool Laggards::prefers_log(ReplicaId peer) const {
+  const auto known = peers_.find(peer);
+  return known != peers_.end() && known->second.prefers_log;
 }
 
 }  // namespace conclave::replica

@@ -1,7 +1,5 @@
-// Peers that still need old parts of the log, which the master keeps in memory for them: most peers that are away are
-// soon back, and in a busy cell one that gets a snapshot would need the next one at once. A peer without progress for
-// half a minute is given up, and the one furthest behind if the log takes too much memory. A former master, which hears
-// no more of them, may be the next one, and gives them up in the same way. Loop thread only.
+// The master's record of how its peers progress. It tells repair and membership changes which peer is stalled, and it
+// keeps the journal for a peer that is catching up, for as long as that one makes progress. Loop thread only.
 #pragma once
 
 #include <map>
@@ -15,32 +13,44 @@ namespace conclave::replica {
 
 class Laggards {
  public:
+  // What is kept for a peer is given up after this time without progress.
+  static constexpr Duration kTimeout = Duration::seconds(30);
+
   // A peer that is silent for longer than `silence_max` is away.
   Laggards(env::World& world, SnapshotKeeper& keeper, const Driver& driver, Duration silence_max)
       : world_(world), keeper_(keeper), driver_(driver), catch_ups_(silence_max) {}
 
-  // The peer is sent a snapshot as of `index`.
-  void on_served(ReplicaId peer, Index index);
+  // The peer has made progress with the snapshot as of `index`, and will need the log behind it.
+  void on_snapshot_progress(ReplicaId peer, Index index);
+  // The peer waits for this replica to write a snapshot.
+  void on_waiting(ReplicaId peer);
+  // The peer is sent entries from the journal.
+  void on_reading(ReplicaId peer);
   void on_tick();
+
+  // Returns for how long the peer has lacked committed entries without making progress.
+  Duration stalled_for(ReplicaId peer) const;
+  // Returns whether the peer has stayed connected since it was caught up, or since it got a snapshot. Another snapshot
+  // would disconnect its clients, or undo its work.
+  bool prefers_log(ReplicaId peer) const;
   const CatchUps& catch_ups() const { return catch_ups_.get(); }
 
  private:
   struct Peer {
-    Index has;  // as far as is known
     Instant moved;
-    bool given_up = false;
-    Index snapshot;  // that it was sent, until it has caught up with the log behind it; zero: none
+    Index has = {};
+    Index snapshot = {};  // the last one that it was sent
+    bool needs_journal = false;
+    bool prefers_log = false;
   };
 
-  void hear(const consensus::EngineStatus& engine);
-  void give_up(ReplicaId id, const char* why);
+  Peer& at(ReplicaId peer) { return peers_.try_emplace(peer, Peer{.moved = world_.clock.now()}).first->second; }
 
   env::World& world_;
   SnapshotKeeper& keeper_;
   const Driver& driver_;
   CatchUpCount catch_ups_;
   std::map<ReplicaId, Peer> peers_;
-  bool master_ = false;
 };
 
 }  // namespace conclave::replica

@@ -95,72 +95,18 @@ TEST(Cell, SnapshotsOfAnotherCellAreLeftAlone) {
   EXPECT_EQ(data_at(cell.at(1), "/n"), "49");
 }
 
-// Most restarts are short: the log that one misses costs less than the state, as long as there is not much more of it.
-TEST(Cell, ALaggardThatIsSoonBackNeedsNoSnapshot) {
-  TestCell cell(48, 3, [](Options& options) {
-    options.log_bytes_in_memory = 100'000;
-    options.consensus.election_timeout_min = Duration::seconds(1);  // it hears the master before it asks the others,
-    options.consensus.election_timeout_max = Duration::seconds(2);  // which may have forgotten what it lacks
-  });
-  const ReplicaId away = miss(cell, 100);
-  const ReplicaId master = cell.wait_for_master();
-  EXPECT_LT(cell.at(master).figures().engine.first_in_memory, Index(10));
-  cell.world.host(away).restart();
-  ASSERT_TRUE(cell.converge());
-  for (const ReplicaId id : cell.ids) EXPECT_EQ(cell.at(id).status().snapshot, Index());
-  cell.world.run_for(Duration::seconds(1));
-  EXPECT_GT(cell.at(master).figures().engine.first_in_memory, Index(40));
-}
-
-TEST(Cell, TheLogIsKeptForHalfAMinuteForOneThatIsAway) {
-  TestCell cell(49, 3, [](Options& options) { options.log_bytes_in_memory = 50'000; });
-  miss(cell, 100);
-  const ReplicaId master = cell.wait_for_master();
-  cell.world.run_for(Duration::seconds(25));
-  EXPECT_LT(cell.at(master).figures().engine.first_in_memory, Index(10));
-  cell.world.run_for(Duration::seconds(10));
-  EXPECT_GT(cell.at(master).figures().engine.first_in_memory, Index(70));
-}
-
-// Up to the size of the state for one that is away, and twice that for one that is being sent the state.
-TEST(Cell, TheLogKeptForAPeerIsBoundedByTheSizeOfTheState) {
-  TestCell cell(51, 3, [](Options& options) { options.log_bytes_in_memory = 1000; });
-  const ReplicaId master = cell.wait_for_master();
-  const ReplicaId away = cell.follower();
-  constexpr int kNodes = 100;
-  for (int i = 0; i < kNodes; ++i)
-    ASSERT_TRUE(cell.write(master, create("/n" + std::to_string(i), std::string(2000, 'x'))));
-  cell.world.host(away).crash();
-  const auto write_share = [&](int percent) {  // of the state
-    for (int i = 0; i < kNodes * percent / 100; ++i)
-      EXPECT_TRUE(cell.write(master, set("/n0", std::string(2000, 'x'))));
-    cell.world.run_for(Duration::millis(500));
-  };
-  const auto first = [&] { return cell.at(master).figures().engine.first_in_memory; };
-  write_share(150);
-  EXPECT_GT(first(), Index(kNodes)) << "given up";
-  cell.world.host(away).restart();
-  ASSERT_TRUE(cell.world.run_until([&] { return cell.at(master).status().snapshot != Index(); }, Duration::seconds(5)));
-  cell.world.host(away).crash();
-  const Index sent = cell.at(master).status().snapshot;
-  write_share(150);
-  EXPECT_LE(first(), sent.next());
-  write_share(100);
-  EXPECT_GT(first(), sent.next());
-}
-
 // To free half a million entries takes 6 ms at best, which clients would wait.
 TEST(Cell, ALongLogIsForgottenALittleAtATime) {
-  TestCell cell(50, 3, [](Options& options) { options.log_bytes_in_memory = 150'000; });
+  TestCell cell(50, 3, [](Options& options) {
+    options.snapshot_entries = 5000;
+    options.entries_kept_in_memory = 0;
+  });
   const ReplicaId master = cell.wait_for_master();
-  const ReplicaId away = cell.follower();
   ASSERT_TRUE(cell.write(master, create("/n", "")));
-  cell.world.host(away).crash();
-  for (int i = 0; i < 5000; ++i) ASSERT_TRUE(cell.write(master, set("/n", "")));
-  cell.world.host(away).restart();
-  ASSERT_TRUE(cell.converge());
+  for (int i = 0; i < 4990; ++i) ASSERT_TRUE(cell.write(master, set("/n", "")));
   Index first = cell.at(master).figures().engine.first_in_memory;
   ASSERT_LT(first, Index(10));
+  for (int i = 0; i < 20; ++i) cell.at(master).submit(set("/n", ""), [](const Reply& /*reply*/) {});
   uint64_t largest = 0;
   const auto forgotten = [&] {
     const Index now = cell.at(master).figures().engine.first_in_memory;
@@ -185,7 +131,7 @@ TEST(Cell, ALaggardCatchesUpWithABusyCellHoweverShortTheLogInMemory) {
   // And when it is there, the log is as short as before.
   for (int i = 0; i < 50; ++i) ASSERT_TRUE(cell.write(master, set("/n", "")));
   const ReplicaFigures held = cell.at(master).figures();
-  EXPECT_FALSE(held.keeps_log_for_peers);
+  EXPECT_FALSE(held.keeps_journal_for_peers);
   EXPECT_LT(held.engine.last - held.engine.first_in_memory, 10u);
 }
 
@@ -254,6 +200,7 @@ TEST(Cell, ALaggardGetsOneSnapshotHoweverLongItTakesToWrite) {
     ASSERT_TRUE(cell.write(master, create("/n" + std::to_string(i), std::string(2000, 'x'))));
     if (i == 0) cell.world.host(away).crash();
   }
+  for (int i = 0; i < 200; ++i) ASSERT_TRUE(cell.write(master, set("/n0", std::string(2000, 'x'))));
   cell.world.host(away).restart();
   std::set<Index> snapshots;
   for (int i = 0; i < 2000 && snapshots.size() < 3; ++i) {
@@ -381,6 +328,7 @@ TEST(Cell, WhatComesBySnapshotIsTrimmedAsWhatIsTakenHere) {
     for (int i = 0; i < 104; ++i) ASSERT_TRUE(cell.write(cell.wait_for_master(), set("/n", std::string(2000, 'x'))));
     cell.world.heal_all();
     ASSERT_TRUE(cell.converge());
+    for (int i = 0; i < 20; ++i) ASSERT_TRUE(cell.write(cell.wait_for_master(), set("/n", std::string(2000, 'x'))));
   }
   cell.world.run_for(Duration::seconds(1));
   const ReplicaFigures held = cell.at(away).figures();

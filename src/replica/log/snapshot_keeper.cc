@@ -20,8 +20,7 @@ constexpr uint64_t kNodeBytes = 128;        // a node in a snapshot and in memor
 constexpr Duration kIdleAfter = Duration::millis(100);
 // While other work is done, writing a snapshot takes one part in so many of the time at least.
 constexpr int kShareWhenBusy = 20;
-constexpr int kShareForPeers = 2;     // when one waits for it
-constexpr uint64_t kLogForPeers = 4;  // times the log kept anyway, and as much as the state
+constexpr int kShareForPeers = 2;  // when one waits for it
 // While memory is short, the state can grow by no more than this fraction of a snapshot before that is complete.
 constexpr uint64_t kWrittenPerAppliedByte = 16;
 
@@ -43,6 +42,7 @@ struct SnapshotKeeper::Job {
   Instant began;
   uint64_t state_bytes = 0;
   uint64_t file_bytes = 0;
+  uint64_t applied_bytes = 0;                 // when it began
   Index applied;                              // after the last slice
   Instant applied_at;                         // about when that changed last
   std::optional<storage::SnapshotFile> base;  // where nodes are still to be taken over from
@@ -77,6 +77,7 @@ void SnapshotKeeper::on_applied(Index index, size_t payload_bytes, size_t transa
 void SnapshotKeeper::on_replayed(uint64_t transactions, uint64_t payload_bytes) {
   transactions_since_ += transactions;
   bytes_since_ += payload_bytes;
+  applied_bytes_ += payload_bytes;
 }
 
 bool SnapshotKeeper::due() const {
@@ -101,11 +102,11 @@ bool SnapshotKeeper::lags() const {
   return engine.master == ReplicaId() || engine.cell_committed > driver_.applied() + options_.entries_kept_in_memory;
 }
 
-bool SnapshotKeeper::holds_too_much(bool for_snapshot) const {
-  const uint64_t state = for_snapshot ? 2 * state_bytes_ : state_bytes_;
-  const uint64_t for_peers = kLogForPeers * options_.log_bytes_in_memory + state;
-  const uint64_t room = CONCLAVE_PLANT(log_for_peers_ignores_account) ? UINT64_MAX : log_memory_.room() / 2;
-  return tail_.bytes() > options_.log_bytes_in_memory + std::min({for_peers, options_.log_bytes_for_peers_max, room});
+uint64_t SnapshotKeeper::expected_bytes() const {
+  const uint64_t state = service_.memory_bytes();
+  const uint64_t newest = store_.list().empty() ? UINT64_MAX : store_.list().front().size;
+  // What the state has gained since is assumed to be incompressible.
+  return newest >= newest_state_bytes_ ? state : std::min(state, newest + state - std::min(state, newest_state_bytes_));
 }
 
 void SnapshotKeeper::account() {
@@ -167,10 +168,7 @@ void SnapshotKeeper::maintain() {
 }
 
 void SnapshotKeeper::give_back() {
-  Index upto = std::min(needless(), needed_by_peers_);
-  if (job_ && !job_->waiting.empty() && !holds_too_much(/*for_snapshot=*/true)) {
-    upto = std::min(upto, job_->meta.index);  // whoever gets it goes on from there
-  }
+  Index upto = std::max(covered_, tail_.surplus());
   if (upto <= released_) return;
   if (upto - released_ > kReleasedAtOnce) {
     released_ = std::max(released_, driver_.status().first_in_memory.prev());
@@ -201,6 +199,7 @@ void SnapshotKeeper::begin_now(std::move_only_function<void()> done) {
                .taken_ms = world_.clock.wall_ms()};
   job->began = world_.clock.now();
   job->state_bytes = service_.memory_bytes();
+  job->applied_bytes = applied_bytes_;
   auto writer = store_.begin(job->meta, storage::SnapshotVersion{service_.snapshot_version()});
   if (!writer) {
     log::error("replica", "cannot begin a snapshot", {{"reason", writer.error().message}});
@@ -338,6 +337,7 @@ void SnapshotKeeper::committed(Result<storage::SnapshotFile> file) {
                {"ms", (now - job->began).ms()}});
     newest_ = file->meta.index;
     newest_state_bytes_ = job->state_bytes;
+    applied_bytes_at_newest_ = job->applied_bytes;
     base_ = *file;
     pieces_ = {*file, std::move(job->pieces.places)};
     if (job->taken_over > 0) repeated_ += job->written - job->taken_over - job->reused;
@@ -345,7 +345,7 @@ void SnapshotKeeper::committed(Result<storage::SnapshotFile> file) {
     covered_ = covered_by(newest_, options_);
     trim();
   }
-  for (auto& done : job->waiting) done();  // may still need the log behind it
+  for (auto& done : job->waiting) done();
   give_back();
 }
 
@@ -374,10 +374,21 @@ void SnapshotKeeper::hand_out() {
   }
 }
 
-void SnapshotKeeper::trim() {
+void SnapshotKeeper::keep_journal_from(Index index) {
+  if (std::exchange(needed_by_peers_, index) < index) release_journal();
+}
+
+void SnapshotKeeper::release_journal() {
   const auto& files = store_.list();
-  if (files.size() >= 2) driver_.journal().release(files[1].meta.index);
-  if (files.size() <= options_.snapshots_kept) return;
+  if (files.size() < 2) return;
+  const bool has_room = !budget_.is_tight && !budget_.is_full && !CONCLAVE_PLANT(log_behind_snapshot_dropped);
+  const Index needless = has_room ? std::max(needed_by_peers_, Index(1)).prev() : Index(UINT64_MAX);
+  driver_.journal().release(std::min(files[1].meta.index, needless));
+}
+
+void SnapshotKeeper::trim() {
+  release_journal();
+  if (store_.list().size() <= options_.snapshots_kept) return;
   store_.purge(options_.snapshots_kept, [](Result<size_t> removed) {
     if (!removed) log::warning("replica", "cannot purge snapshots", {{"reason", removed.error().message}});
   });
@@ -385,6 +396,7 @@ void SnapshotKeeper::trim() {
 
 void SnapshotKeeper::set_budget(const SnapshotBudget& budget) {
   const bool was_full = std::exchange(budget_, budget).is_full;
+  if (keeps_journal_for_peers()) release_journal();
   const storage::JournalUsage journal = driver_.journal().usage();
   const bool may_help = budget.is_full && world_.clock.now() - began_at_ >= Duration::seconds(2);
   if ((was_full && !budget.is_full) || (may_help && budget.has_room)) retry_at_ = Instant{0};
@@ -436,6 +448,7 @@ void SnapshotKeeper::abandon() {
 
 void SnapshotKeeper::adopted(const storage::SnapshotFile& file, uint64_t state_bytes) {
   newest_state_bytes_ = state_bytes;
+  applied_bytes_at_newest_ = applied_bytes_;
   newest_ = file.meta.index;
   base_ = file;
   pieces_ = {};

@@ -4,7 +4,8 @@
 // longer needed. Loop thread only.
 //
 // The journal is kept back to the oldest snapshot but one, so that a damaged newest snapshot costs nothing but time.
-// Only a full disk makes the replica give that up.
+// Only a full disk makes the replica give that up. For a peer that is catching up it is kept longer, unless the disk
+// is tight.
 #pragma once
 
 #include <algorithm>
@@ -51,18 +52,13 @@ class SnapshotKeeper {
   void on_replayed(uint64_t transactions, uint64_t payload_bytes);
   // Starts a snapshot when one is due, and gives back memory. Call it at the end of a turn.
   void maintain();
-  // More of the log is in memory than may be kept for a peer: the state would be no dearer. One that is getting the
-  // state needs the log behind it, and the larger the state, the more of that there is by then.
-  bool holds_too_much(bool for_snapshot) const;
   // The snapshot in progress holds so many old copies of what has changed that nothing more may be applied for now.
   bool holds_up_applying() const { return job_ != nullptr && (held_bytes() > held_bytes_max() || owes_progress()); }
   // Updates the memory account. Call it regularly.
   void account();
-  // Up to here the log need not be in memory, but for peers.
-  Index needless() { return std::max(covered_, tail_.surplus()); }
-  // Some peer still needs the entries behind `index`: they stay in memory. The highest Index: none does.
-  void keep_for_peers(Index index) { needed_by_peers_ = index; }
-  bool keeps_for_peers() const { return needed_by_peers_ < covered_; }
+  // Some peer still needs the journal from this entry on. The highest Index: none does.
+  void keep_journal_from(Index index);
+  bool keeps_journal_for_peers() const { return needed_by_peers_ != Index(UINT64_MAX); }
   // Starts one now unless one is being taken; `done` (may be empty) is called when a snapshot that covers what is
   // applied now is durable or has failed.
   void begin_now(std::move_only_function<void()> done);
@@ -82,6 +78,9 @@ class SnapshotKeeper {
   bool is_freeing_space() const { return busy() || is_purging_ || (due() && !waits_after_failure()); }
 
   Index newest() const { return newest_; }
+  uint64_t log_bytes_since_newest() const { return applied_bytes_ - applied_bytes_at_newest_; }
+  // Returns an estimate of the size of a snapshot that is taken now.
+  uint64_t expected_bytes() const;
   TimeSummary times() const { return times_.summary(world_.clock.now()); }
   bool busy() const { return job_ != nullptr; }
   // Applied since the newest one was begun, if that is enough to take another one.
@@ -116,6 +115,7 @@ class SnapshotKeeper {
   void begin_interval();
   void keep_only_newest();
   void give_back();
+  void release_journal();
   void step();
   void take_over();
   void reuse(uint64_t piece, Instant began);
@@ -140,6 +140,8 @@ class SnapshotKeeper {
   uint64_t newest_state_bytes_ = 0;
   uint64_t transactions_since_ = 0;
   uint64_t bytes_since_ = 0;
+  uint64_t applied_bytes_ = 0;
+  uint64_t applied_bytes_at_newest_ = 0;
   uint64_t state_bytes_ = 0;  // about what it was when the newest one was begun
   // Holds all nodes but those that changed since, as the service knows. Nothing: the next snapshot writes all.
   std::optional<storage::SnapshotFile> base_;

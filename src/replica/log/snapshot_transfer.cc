@@ -13,18 +13,28 @@
 namespace conclave::replica {
 
 namespace {
-constexpr size_t kPullBytes = 1 << 20;
-constexpr Duration kPatience = Duration::seconds(3);  // without a chunk for this long either side gives up
+// If nothing at all arrives from the sender, the receiver first repeats its pulls, and then gives up.
+constexpr Duration kRepeatPullsAfter = Duration::seconds(1);
+constexpr Duration kDownloadTimeout = Duration::seconds(3);
+// The data that arrives may belong to other messages. A whole chunk arrives within this time on any usable link.
+constexpr Duration kChunkTimeout = Duration::seconds(60);
+constexpr uint64_t kRangesAheadMin = 2;
 }  // namespace
 
+// Destroying it cancels the calls of its `receiver`.
 struct SnapshotTransfer::Incoming {
   ReplicaId from;
   storage::SnapshotMeta meta;
   uint64_t size = 0;
   std::unique_ptr<storage::SnapshotReceiver> receiver;
-  bool writing = false;
-  Instant last_progress;
-  Instant last_report;
+  // receiver->have() <= arrived <= pulled
+  uint64_t arrived = 0;
+  uint64_t pulled = 0;
+  bool is_committing = false;
+  Instant heard_at, chunk_at, pulled_again_at, second_began;
+  uint64_t this_second = 0, last_second = 0;  // bytes that have arrived
+
+  bool waits_for_disk() const { return is_committing || receiver->have() < arrived; }
 };
 
 SnapshotTransfer::SnapshotTransfer(env::World& world, const Options& options, storage::SnapshotStore& store,
@@ -34,10 +44,10 @@ SnapshotTransfer::SnapshotTransfer(env::World& world, const Options& options, st
       options_(options),
       store_(store),
       keeper_(keeper),
-      laggards_(laggards),
       driver_(driver),
       turns_(turns),
-      install_(std::move(install)) {}
+      install_(std::move(install)),
+      uploads_(world, store, keeper, laggards, driver) {}
 
 SnapshotTransfer::~SnapshotTransfer() = default;
 
@@ -49,67 +59,36 @@ void SnapshotTransfer::on_peer_frame(ReplicaId from, BytesView frame) {
   turns_.end_soon();
 }
 
+void SnapshotTransfer::on_peer_up(ReplicaId peer) {
+  if (incoming_ && incoming_->from == peer) pull_again();
+}
+
+void SnapshotTransfer::on_peer_activity(ReplicaId peer, env::LinkActivity activity) {
+  if (incoming_ && incoming_->from == peer && activity != env::LinkActivity::delivering) {
+    incoming_->heard_at = world_.clock.now();
+  }
+}
+
 void SnapshotTransfer::want_from(std::optional<Index> index) {
   wanted_from_ = index;
-  outgoing_.clear();
+  uploads_.pause(index.has_value());
 }
 
-void SnapshotTransfer::on_needed(ReplicaId to, Index at_least) {
-  if (wanted_from_) return;
-  const auto sent = outgoing_.find(to);
-  if (sent != outgoing_.end() && sent->second.file->meta.index >= at_least) return offer(to, *sent->second.file);
-  const auto& files = store_.list();
-  if (!files.empty() && files.front().meta.index >= at_least) {
-    outgoing_[to] = {.file = store_.hold(files.front()), .asked = world_.clock.now()};
-    return offer(to, files.front());
-  }
-  if (driver_.applied() < at_least) return;  // we cannot help yet; the engine asks again
-  waiting_for_snapshot_[to] = at_least;
-  keeper_.begin_now([this] {
-    const std::map<ReplicaId, Index> waiting = std::move(waiting_for_snapshot_);
-    waiting_for_snapshot_.clear();
-    if (keeper_.waits_after_failure()) return;  // the engine asks again
-    for (const auto& [peer, index] : waiting) on_needed(peer, index);
-  });
-}
-
-void SnapshotTransfer::offer(ReplicaId to, const storage::SnapshotFile& file) {
-  laggards_.on_served(to, file.meta.index);
-  world_.peers.send(to, encode(wire::peer::SnapshotOffer{.cell = file.meta.cell,
-                                                         .index = file.meta.index,
-                                                         .ballot = file.meta.ballot,
-                                                         .zxid = file.meta.zxid,
-                                                         .taken_ms = file.meta.taken_ms,
-                                                         .size = file.size}));
-}
-
-void SnapshotTransfer::on(ReplicaId from, const wire::peer::SnapshotPull& wanted) {
-  if (wanted_from_) return;
-  const auto& files = store_.list();
-  const auto file = std::ranges::find(files, wanted.index, [](const auto& f) { return f.meta.index; });
-  if (file == files.end() || wanted.offset >= file->size) return;  // purged meanwhile: the engine offers a newer one
-  laggards_.on_served(from, wanted.index);
-  if (const auto sent = outgoing_.find(from); sent != outgoing_.end()) sent->second.asked = world_.clock.now();
-  store_.read(*file, wanted.offset, kPullBytes,
-              [this, from, index = wanted.index, offset = wanted.offset](Result<Bytes> bytes) {
-                if (!bytes) {
-                  log::error("replica", "cannot read the snapshot file that a peer is downloading",
-                             {{"peer", name_of(from)}, {"reason", bytes.error().message}});
-                  outgoing_.erase(from);  // the next offer is of another one
-                  return;
-                }
-                world_.peers.send(from, encode(wire::peer::SnapshotChunk{
-                                            .index = index, .offset = offset, .bytes = std::move(*bytes)}));
-              });
+void SnapshotTransfer::on(ReplicaId from, const wire::peer::SnapshotPull& pull) {
+  uploads_.on_pull(from, {.index = pull.index, .offset = pull.offset, .size = wire::peer::kSnapshotChunkBytesMax});
 }
 
 void SnapshotTransfer::on(ReplicaId from, const wire::peer::SnapshotOffer& offered) {
-  if (offered.cell != options_.cell || !is_of_use(offered.index)) return;
-  if (incoming_) {
-    // One at a time; a repeated offer of the same file prompts a pull, in case one was lost.
-    if (incoming_->meta.index == offered.index && incoming_->from == from && !incoming_->writing) pull();
-    return;
+  if (offered.cell != options_.cell) return;
+  if (!incoming_ && is_of_use(offered.index)) return begin(from, offered);
+  const bool has_progress = incoming_ && incoming_->this_second + incoming_->last_second > 0;
+  const bool is_busy = incoming_ ? has_progress || incoming_->waits_for_disk() : is_closed();
+  if (is_busy && pulls_ranges(from)) {
+    world_.peers.send(from, encode(wire::peer::SnapshotBusy{last_download_}), env::PeerLane::urgent);
   }
+}
+
+void SnapshotTransfer::begin(ReplicaId from, const wire::peer::SnapshotOffer& offered) {
   const storage::SnapshotMeta meta{.cell = offered.cell,
                                    .index = offered.index,
                                    .ballot = offered.ballot,
@@ -120,59 +99,76 @@ void SnapshotTransfer::on(ReplicaId from, const wire::peer::SnapshotOffer& offer
     log::error("replica", "cannot receive a snapshot", {{"reason", receiver.error().message}});
     return;
   }
+  const uint64_t have = (*receiver)->have();
   log::info("replica", "receiving a snapshot",
-            {{"from", name_of(from)},
-             {"index", to_string(offered.index)},
-             {"bytes", offered.size},
-             {"have", (*receiver)->have()}});
+            {{"from", name_of(from)}, {"index", to_string(offered.index)}, {"bytes", offered.size}, {"have", have}});
   driver_.log_begins();
-  incoming_ = std::make_unique<Incoming>();
-  ++incoming_number_;
-  incoming_->from = from;
-  incoming_->meta = meta;
-  incoming_->size = offered.size;
-  incoming_->receiver = std::move(*receiver);
-  incoming_->last_progress = incoming_->last_report = world_.clock.now();
-  if (incoming_->receiver->have() == offered.size) {
-    finish();
-  } else {
-    pull();
-  }
+  const Instant now = world_.clock.now();
+  last_download_ = offered.index;
+  incoming_ = std::make_unique<Incoming>(Incoming{.from = from,
+                                                  .meta = meta,
+                                                  .size = offered.size,
+                                                  .receiver = *std::move(receiver),
+                                                  .arrived = have,
+                                                  .pulled = have,
+                                                  .heard_at = now,
+                                                  .chunk_at = now,
+                                                  .pulled_again_at = now,
+                                                  .second_began = now});
+  if (have == offered.size) return finish();
+  pull();
 }
 
 void SnapshotTransfer::pull() {
-  world_.peers.send(incoming_->from, encode(wire::peer::SnapshotPull{.index = incoming_->meta.index,
-                                                                     .offset = incoming_->receiver->have()}));
+  Incoming& in = *incoming_;
+  const auto send = [&](const auto& message) { world_.peers.send(in.from, encode(message), env::PeerLane::urgent); };
+  if (!pulls_ranges(in.from)) {
+    // An earlier release sends its heartbeats behind the chunks, so it is asked for one at a time.
+    if (in.pulled > in.receiver->have() || in.pulled == in.size) return;
+    send(wire::peer::SnapshotPull{.index = in.meta.index, .offset = in.pulled});
+    in.pulled = std::min(in.size, in.pulled + wire::peer::kSnapshotChunkBytesMax);
+    return;
+  }
+  const uint64_t range = std::clamp<uint64_t>(options_.snapshot_slice_bytes / 2, 1, wire::peer::kSnapshotChunkBytesMax);
+  const uint64_t recent = std::min(2 * std::max(in.this_second, in.last_second), options_.log_bytes_in_memory / 2);
+  const uint64_t ahead = CONCLAVE_PLANT(one_chunk_per_round_trip) ? range : std::max(recent, kRangesAheadMin * range);
+  while (in.pulled < in.size && in.pulled + range <= in.receiver->have() + ahead) {
+    send(wire::peer::SnapshotRange{.index = in.meta.index, .offset = in.pulled, .size = range});
+    in.pulled = std::min(in.size, in.pulled + range);
+  }
+}
+
+void SnapshotTransfer::pull_again() {
+  incoming_->pulled = incoming_->arrived;
+  incoming_->pulled_again_at = world_.clock.now();
+  pull();
 }
 
 void SnapshotTransfer::on(ReplicaId from, wire::peer::SnapshotChunk& chunk) {
-  if (!incoming_ || incoming_->from != from || incoming_->meta.index != chunk.index || incoming_->writing) return;
-  if (chunk.offset != incoming_->receiver->have() || chunk.bytes.empty()) return;
-  incoming_->writing = true;
-  incoming_->last_progress = world_.clock.now();
-  incoming_->receiver->append(chunk.offset, std::move(chunk.bytes), [this, number = incoming_number_](Result<> done) {
-    if (!incoming_ || number != incoming_number_) return;
-    incoming_->writing = false;
-    const Instant now = world_.clock.now();
-    incoming_->last_progress = now;
-    if (!done) {
-      log::error("replica", "cannot store a snapshot from a peer", {{"reason", done.error().message}});
-      incoming_.reset();
-      return;
-    }
-    if (now - incoming_->last_report > Duration::seconds(2)) {
-      incoming_->last_report = now;
-      log::info("replica", "receiving a snapshot", {{"bytes", incoming_->receiver->have()}, {"of", incoming_->size}});
-    }
-    if (incoming_->receiver->have() < incoming_->size) return pull();
-    finish();
-  });
+  if (!incoming_ || incoming_->from != from || incoming_->meta.index != chunk.index) return;
+  Incoming& in = *incoming_;
+  if (chunk.offset != in.arrived || chunk.bytes.empty() || in.is_committing) return;
+  in.heard_at = in.chunk_at = world_.clock.now();
+  in.this_second += chunk.bytes.size();
+  in.arrived += chunk.bytes.size();
+  in.pulled = std::max(in.pulled, in.arrived);
+  in.receiver->append(chunk.offset, std::move(chunk.bytes), [this](const Result<>& written) { on_written(written); });
+}
+
+void SnapshotTransfer::on_written(const Result<>& written) {
+  if (!written) {
+    log::error("replica", "cannot store a snapshot from a peer", {{"reason", written.error().message}});
+    incoming_.reset();
+    return;
+  }
+  incoming_->heard_at = incoming_->chunk_at = world_.clock.now();
+  if (incoming_->receiver->have() < incoming_->size) return pull();
+  finish();
 }
 
 void SnapshotTransfer::finish() {
-  incoming_->writing = true;
-  incoming_->receiver->commit([this, number = incoming_number_](Result<storage::SnapshotFile> file) {
-    if (!incoming_ || number != incoming_number_) return;
+  incoming_->is_committing = true;
+  incoming_->receiver->commit([this](Result<storage::SnapshotFile> file) {
     const std::unique_ptr<Incoming> finished = std::move(incoming_);
     if (!file) {
       log::error("replica", "a snapshot from a peer is not usable",
@@ -188,14 +184,23 @@ void SnapshotTransfer::finish() {
 }
 
 void SnapshotTransfer::on_tick() {
+  uploads_.on_tick();
+  if (!incoming_) return;
+  Incoming& in = *incoming_;
   const Instant now = world_.clock.now();
-  const auto is_done = [now](const auto& sent) { return now - sent.second.asked > kPatience; };
-  if (std::erase_if(outgoing_, is_done) > 0) keeper_.trim();
-  if (incoming_ && !incoming_->writing && now - incoming_->last_progress > kPatience) {
+  if (now - in.second_began >= Duration::seconds(1)) {
+    in.second_began = now;
+    in.last_second = std::exchange(in.this_second, 0);
+    if (in.last_second > 0) log::info("replica", "receiving a snapshot", {{"bytes", in.arrived}, {"of", in.size}});
+  }
+  if (in.waits_for_disk()) return;
+  if (now - in.heard_at > kDownloadTimeout || now - in.chunk_at > kChunkTimeout) {
     CONCLAVE_PROBE("replica.snapshot-transfer-stops");
     log::warning("replica", "the snapshot transfer from a peer has stalled; keeping the partial file to resume later",
-                 {{"from", name_of(incoming_->from)}, {"bytes", incoming_->receiver->have()}});
+                 {{"from", name_of(in.from)}, {"bytes", in.arrived}});
     incoming_.reset();
+  } else if (now - std::max(in.heard_at, in.pulled_again_at) > kRepeatPullsAfter) {
+    pull_again();
   }
 }
 

@@ -1,16 +1,17 @@
-// Sends our snapshots to peers that lag beyond our log, and receives theirs. The receiver pulls chunks by offset, so a
-// transfer resumes after a broken connection or a restart. A snapshot that a peer pulls stays on our disk, however many
-// newer ones there are, and is offered again. It listens on the channel `snapshots`. Loop thread only.
+// Downloads a snapshot from a peer, and passes the pulls of peers to SnapshotUploads. It listens on the channel
+// `snapshots`. Loop thread only.
+//
+// The receiver pulls ranges by offset, so a download resumes after a broken connection or a restart. It asks ahead for
+// as much as has arrived in the last second or two, which fills the link at any distance. Its timeouts measure the time
+// in which nothing arrives, so they hold for any size and rate.
 #pragma once
 
 #include <functional>
-#include <map>
 #include <memory>
 #include <optional>
 
 #include "env/world.h"
-#include "replica/log/laggards.h"
-#include "replica/log/snapshot_keeper.h"
+#include "replica/log/snapshot_uploads.h"
 #include "replica/options.h"
 #include "storage/snapshots/snapshot_store.h"
 #include "wire/peer/snapshot_messages.h"
@@ -26,8 +27,8 @@ class SnapshotTransfer final : public env::PeerReceiver {
                    Laggards& laggards, const Driver& driver, Turns& turns, Install install);
   ~SnapshotTransfer() override;
 
-  // The engine cannot bring the peer into step by the log.
-  void on_needed(ReplicaId to, Index at_least);
+  // The peer needs a snapshot that reaches this index.
+  void on_needed(ReplicaId to, Index at_least) { uploads_.offer(to, at_least); }
   // Our state is wrong: none of our snapshots is sent, and one of a peer is installed if it reaches this far, ahead of
   // what is applied or not. Nothing: that is over.
   void want_from(std::optional<Index> index);
@@ -36,39 +37,39 @@ class SnapshotTransfer final : public env::PeerReceiver {
   bool is_closed() const { return wanted_from_ == Index(UINT64_MAX); }
   void on_tick();
   bool receiving() const { return incoming_ != nullptr; }
-  size_t sending() const { return outgoing_.size(); }  // peers for which a snapshot is kept
+  const SnapshotUploads& uploads() const { return uploads_; }
 
  private:
   struct Incoming;
-  struct Outgoing {
-    std::shared_ptr<const storage::SnapshotFile> file;
-    Instant asked;  // when it was offered first, or pulled last
-  };
 
   // env::PeerReceiver
   void on_peer_frame(ReplicaId from, BytesView frame) override;
-  // --- sender
-  void offer(ReplicaId to, const storage::SnapshotFile& file);
-  void on(ReplicaId from, const wire::peer::SnapshotPull& wanted);
-  // --- receiver
+  void on_peer_up(ReplicaId peer) override;
+  void on_peer_activity(ReplicaId peer, env::LinkActivity activity) override;
+
+  void on(ReplicaId from, const wire::peer::SnapshotPull& pull);
+  void on(ReplicaId from, const wire::peer::SnapshotRange& range) { uploads_.on_pull(from, range); }
+  void on(ReplicaId from, const wire::peer::SnapshotBusy& busy) { uploads_.on_busy(from, busy.index); }
   void on(ReplicaId from, const wire::peer::SnapshotOffer& offered);
   void on(ReplicaId from, wire::peer::SnapshotChunk& chunk);
   bool is_of_use(Index index) const { return wanted_from_ ? index >= *wanted_from_ : index > driver_.committed(); }
+  bool pulls_ranges(ReplicaId peer) const { return (world_.peers.features(peer) & env::kPullsRanges) != 0; }
+  void begin(ReplicaId from, const wire::peer::SnapshotOffer& offered);
   void pull();
+  void pull_again();
+  void on_written(const Result<>& written);
   void finish();
 
   env::World& world_;
   const Options& options_;
   storage::SnapshotStore& store_;
   SnapshotKeeper& keeper_;
-  Laggards& laggards_;
   const Driver& driver_;
   Turns& turns_;
   Install install_;
-  std::map<ReplicaId, Index> waiting_for_snapshot_;  // peers to offer the snapshot that is being taken
-  std::map<ReplicaId, Outgoing> outgoing_;
+  SnapshotUploads uploads_;
   std::unique_ptr<Incoming> incoming_;
-  uint64_t incoming_number_ = 0;
+  Index last_download_;
   std::optional<Index> wanted_from_;
 };
 

@@ -169,6 +169,7 @@ void Roster::on_peer_frame(ReplicaId from, BytesView frame) {
   if (!message) return;
   if (const auto* rank = std::get_if<wire::peer::Rank>(&*message)) return on_rank_(from, rank->rank);
   if (const auto* healthy = std::get_if<wire::peer::Healthy>(&*message)) return on_healthy_(from, healthy->zone);
+  if (const auto* suspicion = std::get_if<wire::peer::Suspicion>(&*message)) return on_suspicion_(suspicion->member);
   if (const auto* credentials = std::get_if<wire::peer::Credentials>(&*message)) {
     return on_credentials_(from, *credentials);
   }
@@ -213,7 +214,7 @@ void Roster::introduce(ReplicaId to) {
   if ((world_.peers.features(to) & env::kKnowsFrontEnds) == 0) {
     std::erase_if(introduction.front_ends, [](const auto& one) { return one.first != kLockService; });
   }
-  world_.peers.send(to, encode(introduction));
+  world_.peers.send(to, encode(introduction), env::PeerLane::urgent);
 }
 
 void Roster::introduce_to_all() {

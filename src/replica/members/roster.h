@@ -35,6 +35,9 @@ class Roster final : public env::PeerReceiver {
   // Receives the reports of healthy peers, with their zones.
   void on_healthy(std::function<void(ReplicaId, const std::string&)> listener) { on_healthy_ = std::move(listener); }
 
+  // Receives the members that a master suspects.
+  void on_suspicion(std::function<void(ReplicaId member)> listener) { on_suspicion_ = std::move(listener); }
+
   // Receives the credentials that peers send.
   void on_credentials(std::function<void(ReplicaId, const wire::peer::Credentials&)> listener) {
     on_credentials_ = std::move(listener);
@@ -121,6 +124,7 @@ class Roster final : public env::PeerReceiver {
   const std::function<void(const Error&)> on_failure_;
   std::function<void(ReplicaId, uint32_t)> on_rank_;
   std::function<void(ReplicaId, const std::string&)> on_healthy_;
+  std::function<void(ReplicaId)> on_suspicion_;
   std::function<void(ReplicaId, const wire::peer::Credentials&)> on_credentials_;
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };

@@ -11,6 +11,8 @@ namespace conclave::replica {
 namespace {
 
 constexpr Duration kLagMax = Duration::seconds(1);
+// One large entry on a slow link takes seconds.
+constexpr Duration kStallMax = Duration::seconds(10);
 
 }  // namespace
 
@@ -47,7 +49,8 @@ Condition Health::condition_of(const consensus::Member& member, const Peer& peer
   if (failure_of(member.id) != wire::admin::Ailment::none) return Condition::silent;
   const Duration patience = longest_silence(options_.consensus.election_timeout_max);
   const auto follower = std::ranges::find(engine.peers, member.id, &consensus::EngineStatus::Peer::id);
-  if (follower == engine.peers.end() || follower->since_heard < Duration{0} || follower->since_heard > patience) {
+  if (follower == engine.peers.end() || follower->since_heard < Duration{0} || follower->since_heard > patience ||
+      laggards_.stalled_for(member.id) > kStallMax) {
     return Condition::silent;
   }
   const bool is_fit = member.witness || (peer.reported_at && world_.clock.now() - *peer.reported_at <= patience);
@@ -55,10 +58,35 @@ Condition Health::condition_of(const consensus::Member& member, const Peer& peer
   return is_fit && keeps_up && member.disk != consensus::DiskId() ? Condition::healthy : Condition::unknown;
 }
 
+bool Health::is_heard_by_others(ReplicaId member) const {
+  return std::ranges::any_of(roster_.current().members, [&](const consensus::Member& other) {
+    const Vitals* const vitals = other.id == options_.consensus.self ? nullptr : vitals_.of(other.id);
+    return vitals != nullptr && std::ranges::count(vitals->hears, member) > 0;
+  });
+}
+
+void Health::update(Peer& peer, const consensus::Member& member, const consensus::EngineStatus& engine,
+                    Duration elapsed, Duration stable_for) const {
+  const Instant now = world_.clock.now();
+  const Condition condition = condition_of(member, peer, engine);
+  const auto follower = std::ranges::find(engine.peers, member.id, &consensus::EngineStatus::Peer::id);
+  const bool catches_up = condition == Condition::unknown && follower != engine.peers.end() && follower->match < goal_;
+  if (std::exchange(peer.condition, condition) != condition || catches_up) {
+    peer.since = now;
+  } else if (condition == Condition::silent) {
+    peer.silent_for = peer.silent_for + elapsed;
+    const bool is_own_fault = failure_of(member.id) != wire::admin::Ailment::none || has_other_disk(member);
+    if (!is_own_fault && is_heard_by_others(member.id)) peer.disputed_for = peer.disputed_for + elapsed;
+  } else if (condition == Condition::healthy && now - peer.since >= stable_for) {
+    peer.silent_for = peer.disputed_for = Duration{0};
+  }
+}
+
 std::vector<MemberHealth> Health::look(const consensus::EngineStatus& engine, const state::CellRecord& record) {
   const Instant now = world_.clock.now();
   // If this process has stalled, it does not know what the others did meanwhile.
-  if (now - std::exchange(looked_at_, now) > longest_silence(options_.consensus.election_timeout_max)) forget();
+  const Duration elapsed = now - std::exchange(looked_at_, now);
+  if (elapsed > longest_silence(options_.consensus.election_timeout_max)) forget();
   if (!goal_moved_at_ || now - *goal_moved_at_ >= kLagMax) {
     goal_ = goal_moved_at_ ? next_goal_ : engine.committed;
     next_goal_ = engine.committed;
@@ -68,8 +96,8 @@ std::vector<MemberHealth> Health::look(const consensus::EngineStatus& engine, co
   std::vector<MemberHealth> members;
   for (const consensus::Member& member : roster_.current().members) {
     Peer& peer = peers_.try_emplace(member.id, Peer{.since = now}).first->second;
-    const Condition condition = condition_of(member, peer, engine);
-    if (std::exchange(peer.condition, condition) != condition) peer.since = now;
+    update(peer, member, engine, elapsed, record.policy.stable_for);
+    const bool is_silent = peer.condition == Condition::silent;
     const bool was_misplaced = std::exchange(peer.is_misplaced, is_misplaced(member));
     if (peer.is_misplaced && !was_misplaced) {
       log::warning("repair",
@@ -84,8 +112,9 @@ std::vector<MemberHealth> Health::look(const consensus::EngineStatus& engine, co
                        .zone = member.id == options_.consensus.self ? options_.zone
                                : peer.reported_at                   ? peer.zone
                                                                     : record.zone_of(member.id),
-                       .condition = condition,
-                       .since = now - peer.since});
+                       .condition = peer.condition,
+                       .since = is_silent ? peer.silent_for : now - peer.since,
+                       .is_disputed = is_silent && peer.disputed_for * 2 > peer.silent_for});
   }
   return members;
 }

@@ -20,6 +20,7 @@ using Kind = RepairAction::Kind;
 
 constexpr Duration kWritePatience = Duration::seconds(1);
 constexpr Duration kRetryPause = Duration::seconds(60);
+constexpr Duration kHandOverPause = Duration::seconds(2);
 
 std::string reason_for(const RepairAction& action, const state::CellRecord& record, bool is_misplaced,
                        wire::admin::Ailment failure) {
@@ -42,7 +43,7 @@ std::string reason_for(const RepairAction& action, const state::CellRecord& reco
                      : failure == wire::admin::Ailment::disk_full     ? "had a full disk"
                      : failure != wire::admin::Ailment::none          ? "made no progress"
                      : record.mark_of(action.member) == Mark::learner ? "not been fit to vote"
-                                                                      : "not answered",
+                                                                      : "not answered, or made no progress,",
                      duration_text(record.policy.replace_after));
 }
 
@@ -57,7 +58,12 @@ bool is_done(const PendingRepair& pending, const consensus::Membership& members)
 
 }  // namespace
 
+void Repair::on_suspicion(ReplicaId member) {
+  suspected_until_[member] = world_.clock.now() + record_.policy.replace_after * 2 + kRetryPause;
+}
+
 void Repair::on_tick(ReplicaId master, bool is_fit_to_vote) {
+  std::erase_if(suspected_until_, [this](const auto& one) { return world_.clock.now() >= one.second; });
   if (record_bytes_ != service_.cell_record()) {
     record_bytes_ = service_.cell_record();
     record_ = state::record_of(record_bytes_);
@@ -70,12 +76,16 @@ void Repair::on_tick(ReplicaId master, bool is_fit_to_vote) {
   const bool has_memory = service_.memory_bytes() / 11 * 10 <= options_.evaluator.state_limit();
   if (record_.policy.enabled && is_fit_to_vote && has_memory && master != ReplicaId() &&
       master != options_.consensus.self) {
-    world_.peers.send(master, encode(wire::peer::Healthy{options_.zone}));
+    world_.peers.send(master, encode(wire::peer::Healthy{options_.zone}), env::PeerLane::urgent);
   }
 }
 
 void Repair::lead() {
   const std::vector<MemberHealth> members = health_.look(driver_.status(), record_);
+  for (const MemberHealth& member : members) {
+    const bool has_recovered = member.condition == Condition::healthy && member.since >= record_.policy.stable_for;
+    if (has_recovered) suspected_until_.erase(member.id);
+  }
   // The engine refuses a new voter that has fallen behind. The change must not wait for its return.
   const bool gives_vote = record_.pending && record_.pending->action.kind != Kind::readmit && tried_while_listed_;
   if (gives_vote && plan(members) != record_.pending->action && reconfiguration_.withdraw())
@@ -85,7 +95,45 @@ void Repair::lead() {
   if (is_changing || world_.clock.now() < writing_until_) return;
   if (record_.pending) return carry_on(*record_.pending, members);
   if (update_record(members)) return;
-  if (const auto action = plan(members)) begin(*action);
+  if (const auto action = plan(members)) return begin(*action);
+  ask_second_judge(members);
+}
+
+// Returns the voter that should take over before this member is replaced, if there is one.
+std::optional<ReplicaId> Repair::second_judge(const MemberHealth& member,
+                                              const std::vector<MemberHealth>& members) const {
+  if (!member.is_disputed || !member.voter || suspected_until_.contains(member.id)) return std::nullopt;
+  if (CONCLAVE_PLANT(master_blames_healthy_voter)) return std::nullopt;
+  for (const MemberHealth& other : members) {
+    const bool may_lead = other.id != options_.consensus.self && other.condition == Condition::healthy &&
+                          vitals_.could_lead(other.id) && (vitals_.serves_locks(other.id) || !options_.serves_locks());
+    if (may_lead && (world_.peers.features(other.id) & env::kHearsSuspicions) != 0) return other.id;
+  }
+  return std::nullopt;
+}
+
+// The first master waits for half of the time, and the second one for all of it.
+void Repair::ask_second_judge(std::vector<MemberHealth> members) {
+  if (world_.clock.now() < hand_over_at_) return;
+  for (MemberHealth& member : members) {
+    const auto judge = second_judge(member, members);
+    if (!judge || member.since < record_.policy.replace_after / 2) continue;
+    member.since = record_.policy.replace_after;
+    member.is_disputed = false;
+    const auto action = plan(members);
+    if (!action || action->member != member.id) return;
+    CONCLAVE_PROBE("repair.asks-second-master");
+    log::warning(
+        "repair",
+        "transferring leadership, because a voter that other replicas hear makes no progress under this master",
+        {{"voter", name_of(member.id)}, {"to", name_of(*judge)}});
+    for (const MemberHealth& other : members) {
+      if ((world_.peers.features(other.id) & env::kHearsSuspicions) == 0 || other.id == member.id) continue;
+      world_.peers.send(other.id, encode(wire::peer::Suspicion{member.id}), env::PeerLane::urgent);
+    }
+    hand_over_at_ = world_.clock.now() + kHandOverPause;
+    return driver_.feed(consensus::TransferLead{*judge});
+  }
 }
 
 bool Repair::update_record(const std::vector<MemberHealth>& members) {
@@ -108,6 +156,7 @@ bool Repair::update_record(const std::vector<MemberHealth>& members) {
 std::optional<RepairAction> Repair::plan(std::vector<MemberHealth> members) const {
   if (!options_.may_repair || !record_.repairs_at(world_.clock.wall_ms())) return std::nullopt;
   for (MemberHealth& member : members) {
+    if (second_judge(member, members)) member.since = member.since / 2;  // The transfer may keep failing.
     const auto failed = retry_at_.find(member.id);
     if (failed == retry_at_.end() || world_.clock.now() >= failed->second) continue;
     member.condition = Condition::unknown;

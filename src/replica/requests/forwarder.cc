@@ -20,22 +20,24 @@ namespace {
 constexpr size_t kForwardBytesMax = 64 << 10;
 // A longer request is refused here. The rest is for those that go with it.
 constexpr size_t kRequestBytesMax = wire::peer::kFrameBytesMax - (2 << 20);
+constexpr int64_t kRetriesSkippedMax = 10;
 }  // namespace
 
 Forwarder::Forwarder(ReplicaId self, uint64_t incarnation, ForwarderPorts& ports)
     : self_(self), incarnation_(incarnation), ports_(ports) {}
 
-void Forwarder::submit(state::Request request, Completion done, Instant now) {
-  add(ForwardKind::request, std::move(request), std::move(done), now);
+void Forwarder::submit(state::Request request, Completion done, Instant now, Duration patience) {
+  add(ForwardKind::request, std::move(request), std::move(done), now, patience);
 }
 
-void Forwarder::submit_sync(Completion done, Instant now) {
-  add(ForwardKind::sync, {}, std::move(done), now);
+void Forwarder::submit_sync(Completion done, Instant now, Duration patience) {
+  add(ForwardKind::sync, {}, std::move(done), now, patience);
 }
 
-void Forwarder::add(ForwardKind kind, state::Request&& request, Completion&& done, Instant now) {
+void Forwarder::add(ForwardKind kind, state::Request&& request, Completion&& done, Instant now, Duration patience) {
   if (live_ == 0) oldest_since_ = now;
-  pending_.push_back(std::make_shared<Pending>(kind, std::move(request), std::move(done)));
+  pending_.push_back(std::make_shared<Pending>(kind, std::move(request), std::move(done), patience));
+  if (patience > Duration{0}) least_patience_ = std::min(least_patience_, patience);
   ++live_;
 }
 
@@ -175,7 +177,8 @@ void Forwarder::on_tick(Instant now, Duration retry) {
   // By the oldest one alone: others may go on for ever around one whose answer was lost.
   if (oldest_ != first_number_) oldest_since_ = now;
   oldest_ = first_number_;
-  if (open() && master_ != self_ && live_ > 0 && now - oldest_since_ > retry) send_from(first_number_, now);
+  const Duration timeout = now - receiving_at_ < retry ? retry * kRetriesSkippedMax : retry;
+  if (open() && master_ != self_ && live_ > 0 && now - oldest_since_ > timeout) send_from(first_number_, now);
 }
 
 void Forwarder::on_state_replaced(Zxid zxid, Instant now) {
@@ -263,6 +266,31 @@ void Forwarder::send_from(uint64_t number, Instant now) {
   }
   if (bodies_.capacity() > 4 * kForwardBytesMax) Bytes().swap(bodies_);
   next_unsent_ = end;
+}
+
+void Forwarder::fail_impatient(Duration waited, bool spares_default) {
+  if (live_ == 0 || (spares_default && waited < least_patience_)) return;
+  least_patience_ = Duration{INT64_MAX};
+  std::vector<uint64_t> impatient;
+  for (uint64_t number = first_number_; number <= last_number(); ++number) {
+    const Pending* const pending = find(number);
+    if (pending == nullptr || (spares_default && pending->patience == Duration{0})) continue;
+    if (pending->patience <= waited) {
+      impatient.push_back(number);
+    } else {
+      least_patience_ = std::min(least_patience_, pending->patience);
+    }
+  }
+  if (impatient.size() == live_) return fail_all();
+  for (const uint64_t number : impatient) {
+    if (find(number) == nullptr) continue;
+    // The master may not have taken this one yet, and takes none behind a gap. So a sync keeps its place.
+    auto place = std::make_shared<Pending>(ForwardKind::sync, state::Request(), [](const Reply& /*reply*/) {}, waited);
+    const std::shared_ptr<Pending> failed = std::exchange(pending_[number - first_number_], std::move(place));
+    overtaken_.erase({session_in_order(failed->request, number), number});
+    std::exchange(failed->complete,
+                  nullptr)({.outcome = {.code = state::Code::connection_loss, .ops = {}}, .zxid = Zxid()});
+  }
 }
 
 void Forwarder::fail_all() {

@@ -49,8 +49,9 @@ class Forwarder {
  public:
   Forwarder(ReplicaId self, uint64_t incarnation, ForwarderPorts& ports);
 
-  void submit(state::Request request, Completion done, Instant now);
-  void submit_sync(Completion done, Instant now);
+  // `patience` is for fail_impatient().
+  void submit(state::Request request, Completion done, Instant now, Duration patience = {});
+  void submit_sync(Completion done, Instant now, Duration patience = {});
 
   // The present master and its epoch; 0 when unknown. Closes forwarding until that epoch has begun here.
   void on_master(ReplicaId master, Epoch epoch);
@@ -61,6 +62,11 @@ class Forwarder {
   // The connection to the master broke and is back, or the oldest request was not answered for `retry`: go back.
   void on_connected(ReplicaId peer, Instant now);
   void on_tick(Instant now, Duration retry);
+  // A retry would only add to the load of a slow link. So it waits while requests are still being sent, and for a
+  // limited time while a long message from the master, which may hold the outcome, is arriving.
+  void on_still_sending(Instant now) { oldest_since_ = now; }
+  void on_still_receiving(Instant now) { receiving_at_ = now; }
+  ReplicaId master() const { return master_; }
   // The state came from a snapshot: what happened to requests under way can no longer be told.
   void on_state_replaced(Zxid zxid, Instant now);
 
@@ -76,6 +82,9 @@ class Forwarder {
 
   // Completes everything with connection_loss; used when stopping and when the cell was away for too long.
   void fail_all();
+  // Does the same for the requests whose patience is no longer than `waited`. With `spares_default`, those that have no
+  // patience of their own keep waiting: their callers submitted them although the replica does not serve.
+  void fail_impatient(Duration waited, bool spares_default);
   size_t outstanding() const { return live_; }
   uint64_t last_number() const { return first_number_ + pending_.size() - 1; }
   ForwarderFigures figures() const {
@@ -88,6 +97,7 @@ class Forwarder {
     wire::peer::ForwardKind kind = wire::peer::ForwardKind::request;
     state::Request request;
     Completion complete;
+    Duration patience;
   };
   struct Answer {
     uint64_t number;
@@ -96,7 +106,7 @@ class Forwarder {
   };
 
   void refuse_too_long(Zxid applied_zxid);
-  void add(wire::peer::ForwardKind kind, state::Request&& request, Completion&& done, Instant now);
+  void add(wire::peer::ForwardKind kind, state::Request&& request, Completion&& done, Instant now, Duration patience);
   Pending* find(uint64_t number);
   // REQUIRES: it is not done.
   void finish(uint64_t number, Reply reply);
@@ -134,6 +144,8 @@ class Forwarder {
   std::vector<uint64_t> too_long_;  // numbers of requests that no message holds
   uint64_t oldest_ = 1;             // first_number_ when last looked at
   Instant oldest_since_{0};         // when it became that, or was last sent
+  Instant receiving_at_{INT64_MIN / 2};
+  Duration least_patience_{0};  // No pending request has less, unless it has none.
   // Waiting until what they depend on is applied. They may come in another order.
   std::multimap<Zxid, Answer> refusals_;
   std::multimap<Index, Answer> syncs_;

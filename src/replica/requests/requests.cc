@@ -37,7 +37,7 @@ Requests::Requests(env::World& world, const Options& options, const state::Servi
       forwarder_(self_, world.entropy.u64(), *this),
       forward_retry_(options.forward_retry) {}
 
-void Requests::submit(state::Request request, Completion done) {
+void Requests::submit(state::Request request, Duration patience, Completion done) {
   if (auto* resume = std::get_if<state::ResumeSessionRequest>(&request.body);
       resume != nullptr && !roster_.all_have(env::kSessionTimeoutsChange)) {
     resume->timeout_ms = 0;  // the next master might go by the old one
@@ -47,7 +47,7 @@ void Requests::submit(state::Request request, Completion done) {
       done({.outcome = {.code = code, .ops = {}}, .zxid = zxid});
     });
   }
-  forwarder_.submit(std::move(request), std::move(done), flushed_at_);
+  forwarder_.submit(std::move(request), std::move(done), flushed_at_, patience);
   turns_.end_soon();
 }
 
@@ -95,8 +95,8 @@ DataFormat Requests::newest_format_of(ReplicaId member) const {
   return member == self_ ? kNewestDataFormat : env::newest_format_of(world_.peers.features(member));
 }
 
-void Requests::sync(Completion done) {
-  forwarder_.submit_sync(std::move(done), world_.clock.now());
+void Requests::sync(Duration patience, Completion done) {
+  forwarder_.submit_sync(std::move(done), world_.clock.now(), patience);
   turns_.end_soon();
 }
 
@@ -191,6 +191,9 @@ void Requests::on_reads_refused(const std::vector<uint64_t>& tokens) {
 
 void Requests::on_tick() {
   proposer_.on_tick();
+  if (world_.peers.queued_bytes(forwarder_.master(), env::PeerLane::ordered) > 0) {
+    forwarder_.on_still_sending(world_.clock.now());
+  }
   forwarder_.on_tick(world_.clock.now(), forward_retry_);
 }
 
@@ -244,6 +247,12 @@ void Requests::on_peer_up(ReplicaId peer) {
                  {{"peer", name_of(peer)}});
   }
   if (!CONCLAVE_PLANT(request_not_sent_again)) forwarder_.on_connected(peer, world_.clock.now());
+}
+
+void Requests::on_peer_activity(ReplicaId peer, env::LinkActivity activity) {
+  if (peer == forwarder_.master() && activity != env::LinkActivity::delivering) {
+    forwarder_.on_still_receiving(world_.clock.now());
+  }
 }
 
 void Requests::on_answers(wire::peer::Answers answers) {

@@ -83,6 +83,7 @@ class FakeReplica final : public ReplicaPort, private state::Admission {
   SessionId new_session_id() override { return SessionId(++last_session_); }
   const state::Service& state() const override { return service_; }
   bool serving() const override { return is_serving; }
+  std::optional<Duration> waiting_for_master() const override { return masterless_for; }
   bool alone() const override { return is_alone; }
   Status status() const override {
     Status out;
@@ -200,6 +201,7 @@ class FakeReplica final : public ReplicaPort, private state::Admission {
   std::shared_ptr<int> copies_open = std::make_shared<int>(0);
   bool is_asked_to_pause = false;  // it applies all the same
   bool is_serving = true;
+  std::optional<Duration> masterless_for;
   bool is_alone = false;
   ReplicaId self = ReplicaId(1);
   ReplicaId master;

@@ -43,7 +43,7 @@ void PeerVitals::publish(Vitals own, Duration elapsed) {
   sent_at_ = now;
   const Bytes frame = encode(own_);
   for (const auto& [id, peer] : peers_) {
-    if (sends_vitals(id)) world_.peers.send(id, frame);
+    if (sends_vitals(id)) world_.peers.send(id, frame, env::PeerLane::urgent);
   }
 }
 

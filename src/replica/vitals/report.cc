@@ -44,6 +44,9 @@ admin::Member reported_member(const PeerStatus& peer) {
                        .link = peer.link,
                        .has_lost_disk = peer.has_lost_disk,
                        .is_behind = peer.is_behind};
+  if (!peer.trouble.resolver.empty()) member.resolver_error = peer.trouble.resolver;
+  if (peer.trouble.stalls >= 2) member.stalled_connections = peer.trouble.stalls;
+  member.saturated_bytes_per_second = peer.trouble.saturated_bytes_per_second;
   if (peer.synced) member.acknowledged = peer.match.value;
   if (!peer.vitals) return member;
   member.progress = admin::Progress{.ailment = peer.vitals->ailment,

@@ -28,7 +28,7 @@ void WitnessPeers::on_needed(ReplicaId witness, Index at_least) {
   if (driver_.applied() < at_least || (pending != starts_.end() && pending->second.index >= at_least)) return;
   starts_[witness] = {
       .index = driver_.applied(), .ballot = driver_.applied_ballot(), .membership = Bytes(service_.membership())};
-  laggards_.on_served(witness, driver_.applied());
+  laggards_.on_snapshot_progress(witness, driver_.applied());
 }
 
 void WitnessPeers::on_tick() {

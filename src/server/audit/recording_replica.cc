@@ -15,14 +15,15 @@ RecordingReplica::~RecordingReplica() {
   replica_.remove_observer(this);
 }
 
-void RecordingReplica::submit(state::Request request, replica::Completion done) {
+void RecordingReplica::submit_patiently(state::Request request, Duration patience, replica::Completion done) {
   RequestRecord record(request, log_);
-  if (record.empty()) return replica_.submit(std::move(request), std::move(done));
-  replica_.submit(std::move(request),
-                  [&log = log_, record = std::move(record), done = std::move(done)](replica::Reply reply) mutable {
-                    record.finish(reply, log);
-                    done(std::move(reply));
-                  });
+  if (record.empty()) return replica_.submit_patiently(std::move(request), patience, std::move(done));
+  replica_.submit_patiently(
+      std::move(request), patience,
+      [&log = log_, record = std::move(record), done = std::move(done)](replica::Reply reply) mutable {
+        record.finish(reply, log);
+        done(std::move(reply));
+      });
 }
 
 void RecordingReplica::on_applied(const state::Applied& applied) {

@@ -17,7 +17,10 @@ class RecordingReplica final : public replica::ReplicaPort, private replica::Rep
   RecordingReplica(replica::ReplicaPort& replica, audit::Log& log);
   ~RecordingReplica() override;
 
-  void submit(state::Request request, replica::Completion done) override;
+  void submit(state::Request request, replica::Completion done) override {
+    submit_patiently(std::move(request), Duration{0}, std::move(done));
+  }
+  void submit_patiently(state::Request request, Duration patience, replica::Completion done) override;
 
   void add_observer(replica::ReplicaObserver* observer) override { replica_.add_observer(observer); }
   void remove_observer(replica::ReplicaObserver* observer) override { replica_.remove_observer(observer); }
@@ -28,6 +31,9 @@ class RecordingReplica final : public replica::ReplicaPort, private replica::Rep
   }
   ReplicaId id() const override { return replica_.id(); }
   void sync(replica::Completion done) override { replica_.sync(std::move(done)); }
+  void sync_patiently(Duration patience, replica::Completion done) override {
+    replica_.sync_patiently(patience, std::move(done));
+  }
   uint64_t touch(SessionId id) override { return replica_.touch(id); }
   void expedite_touches(uint64_t batch) override { replica_.expedite_touches(batch); }
   bool renew(SessionId id) override { return replica_.renew(id); }
@@ -38,6 +44,7 @@ class RecordingReplica final : public replica::ReplicaPort, private replica::Rep
     replica_.copy_state(std::move(done));
   }
   bool serving() const override { return replica_.serving(); }
+  std::optional<Duration> waiting_for_master() const override { return replica_.waiting_for_master(); }
   bool healing() const override { return replica_.healing(); }
   CellId cell() const override { return replica_.cell(); }
   bool alone() const override { return replica_.alone(); }

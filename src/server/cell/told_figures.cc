@@ -20,7 +20,7 @@ ToldFigures::ToldFigures(env::PeerNetwork& peers, Answer answer) : peers_(peers)
 void ToldFigures::ask(ReplicaId peer, std::string_view what, Heard heard) {
   if (!peers_.connected(peer) || !tells(peer)) return;
   asked_[{peer, std::string(what.substr(0, what.find(' ')))}] = {.number = ++last_number_, .heard = std::move(heard)};
-  peers_.send(peer, encode(FiguresAsked{.number = last_number_, .what = std::string(what)}));
+  peers_.send(peer, encode(FiguresAsked{.number = last_number_, .what = std::string(what)}), env::PeerLane::urgent);
 }
 
 void ToldFigures::on_peer_frame(ReplicaId from, BytesView frame) {
@@ -34,7 +34,7 @@ void ToldFigures::on_peer_frame(ReplicaId from, BytesView frame) {
     const OrderedJson json = answer_(asked->what);
     const std::string text =
         json.is_null() ? "" : json.dump(-1, ' ', /*ensure_ascii=*/false, OrderedJson::error_handler_t::replace);
-    return peers_.send(from, encode(FiguresTold{.number = asked->number, .json = Bytes(text)}));
+    return peers_.send(from, encode(FiguresTold{.number = asked->number, .json = Bytes(text)}), env::PeerLane::urgent);
   }
   const auto& told = std::get<FiguresTold>(*message);
   const auto asked = std::ranges::find_if(

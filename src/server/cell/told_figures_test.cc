@@ -17,7 +17,7 @@ class TwoPeers final : public env::PeerNetwork {
  public:
   void set_peers(env::PeerTable) override {}
   void start() override {}
-  void send(ReplicaId to, Bytes frame) override { sent.emplace_back(to, std::move(frame)); }
+  void transmit(ReplicaId to, Bytes frame, env::PeerLane /*lane*/) override { sent.emplace_back(to, std::move(frame)); }
   bool connected(ReplicaId) const override { return true; }
   uint64_t features(ReplicaId peer) const override { return peer == kNew ? uint64_t{env::kTellsFigures} : 0; }
   using env::PeerNetwork::deliver;

@@ -40,7 +40,9 @@ std::vector<settings::Setting> replica_section(ReplicaSettings& s) {
        "syncLimit",
        &s.options.serving_grace,
        "ms (zoo.cfg: ticks)",
-       "Maximum time that ZooKeeper requests wait for a master before failing with a lost connection.",
+       "Time without a master after which a replica stops serving: it is not ready, accepts no new ZooKeeper clients, "
+       "and fails waiting requests. Connected ZooKeeper clients and their requests wait for a third of their session "
+       "timeout, if that is longer.",
        1,
        kDay,
        {},
@@ -120,9 +122,8 @@ std::vector<settings::Setting> storage_section(ReplicaSettings& s) {
        "Log entries before a snapshot that stay in memory for lagging replicas, within `log_bytes_in_memory`.", 0,
        kMany},
       {"storage.log_bytes_in_memory", "", &options.log_bytes_in_memory, "bytes",
-       "Size of the applied log kept in memory. A replica that needs older log entries gets a snapshot. While a "
-       "replica is catching up, or down for up to 30 s, the limit grows by up to four times this setting plus the "
-       "state's size (counted twice during a snapshot transfer).",
+       "Size of the applied log kept in memory. A replica that needs older log entries gets them from the journal, or "
+       "gets a snapshot if that is smaller.",
        kMiB, int64_t{1} << 40},
       {"storage.snapshots_kept", "autopurge.snapRetainCount", &options.snapshots_kept, "snapshots",
        "Number of snapshots to keep, unless the disk is nearly full. A snapshot is not deleted while it is being sent "

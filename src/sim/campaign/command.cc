@@ -67,6 +67,7 @@ int run(SimArguments& arguments, CommandLine& command) {
                     : arguments.profile == "bulk"         ? sim::Profile::bulk
                     : arguments.profile == "archives"     ? sim::Profile::archives
                     : arguments.profile == "repair"       ? sim::Profile::repair
+                    : arguments.profile == "links"        ? sim::Profile::links
                     : arguments.profile == "health"       ? sim::Profile::health
                     : arguments.profile == "busy"         ? sim::Profile::busy
                     : arguments.profile == "disasters"    ? sim::Profile::disasters
@@ -122,7 +123,8 @@ void declare_sim(CommandLine* command) {
   command
       ->add_option("--profile", arguments->profile,
                    "what to simulate: swarm (mixed faults), locks (the lock service), proxies (locks through proxies), "
-                   "members (membership changes), tenants (clients over their limits), meetings (coinciding events), "
+                   "links (slow links and resolvers), members (membership changes), tenants (clients over their "
+                   "limits), meetings (coinciding events), "
                    "busy (overloaded machines), disasters (loss of most or all disks), transactions (across databases "
                    "and cells), standard (five ordinary replicas), gossip (without a cell), flows, groups (process "
                    "groups), mirrors, spread (several cells as one namespace), rollouts, digests (corrupted replica "
@@ -131,7 +133,7 @@ void declare_sim(CommandLine* command) {
                    "health (faults that never heal)")
       ->choices({"swarm",    "locks",  "proxies", "members",  "meetings", "busy",   "disasters", "transactions",
                  "standard", "gossip", "flows",   "groups",   "mirrors",  "spread", "rollouts",  "tenants",
-                 "digests",  "keys",   "bulk",    "archives", "repair",   "health"})
+                 "digests",  "keys",   "bulk",    "archives", "repair",   "health", "links"})
       ->show_default();
   command->add_option("--engine", arguments->engine, "engine, if the profile takes one; --replay uses the plan's")
       ->choices(consensus::engine_names())

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <fmt/format.h>
 
+#include "frontend/zookeeper/server.h"
 #include "replica/replica.h"
 #include "sim/cluster/plan/fault.h"
 #include "sim/cluster/witness_checks.h"
@@ -19,7 +20,8 @@ void DelayChecks::observe() {
   changes_ = nemesis_.changes();
   // Whoever was removed while it was out of touch does not know it, and keeps its clients for a while.
   const bool keeps_clients = std::ranges::any_of(cell_.replicas(), [&](ReplicaId id) {
-    return running.test(id.value) && !cell_.membership().concerns(id) && cell_.at(id).serving();
+    return running.test(id.value) && !cell_.membership().concerns(id) &&
+           (cell_.at(id).serving() || cell_.front_end(id).figures().sessions > 0);
   });
   if (changed || keeps_clients || nemesis_.lasts() || !nemesis_.decide(running) || waits_for_full_replica(cell_))
     since_ = now;

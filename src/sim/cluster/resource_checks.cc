@@ -133,13 +133,13 @@ check::ResourceSample ResourceChecks::sample(ReplicaId id) {
   const consensus::EngineStatus& engine = figures.engine;
   // A damaged position holds up all that follow it until it is repaired.
   if (engine.damaged == 0) sample[R::slots_in_flight] = engine.last - engine.committed;
-  if (figures.snapshot >= engine.first_in_memory && !figures.keeps_log_for_peers) {
+  if (figures.snapshot >= engine.first_in_memory) {
     sample[R::entries_covered] = std::min(figures.snapshot, engine.last) - engine.first_in_memory + 1;
   }
   sample[R::persists_waiting] = figures.persists_waiting;
   sample[R::journal_bytes_waiting] = figures.journal.bytes_waiting;
   const bool covered = figures.snapshots.size() >= 2 && figures.journal.oldest_last <= figures.snapshots[1];
-  sample[R::needless_segments] = covered && figures.journal.segments > 1 ? 1 : 0;
+  sample[R::needless_segments] = covered && figures.journal.segments > 1 && !figures.keeps_journal_for_peers ? 1 : 0;
   sample[R::snapshots] = figures.snapshots.size() - std::min(figures.snapshots.size(), figures.sending_snapshots);
   const auto interval = static_cast<uint64_t>(cell_.plan().snapshot_entries);
   const bool excused = figures.taking_snapshot || figures.snapshot_failed;

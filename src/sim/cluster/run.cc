@@ -12,6 +12,7 @@
 #include "sim/cluster/disaster/archiver.h"
 #include "sim/cluster/disaster/disaster.h"
 #include "sim/cluster/keys/crowd.h"
+#include "sim/cluster/links/catch_up_checks.h"
 #include "sim/cluster/lock_waits.h"
 #include "sim/cluster/repair/health_checks.h"
 #include "sim/cluster/repair/supervisor.h"
@@ -56,6 +57,7 @@ class Run {
           cell_.lock_crowd().maybe_strike();
           delays_.observe();
           health_.observe();
+          catch_ups_.observe();
           return false;
         },
         plan_.safety);
@@ -347,6 +349,7 @@ class Run {
   Nemesis nemesis_;
   DelayChecks delays_;
   HealthChecks health_{cell_, nemesis_};
+  CatchUpChecks catch_ups_{cell_};
   ResourceChecks resources_;
   LockWaits lock_waits_;
   Archiver archiver_;

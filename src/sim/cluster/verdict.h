@@ -32,7 +32,7 @@ struct RunResult {
 inline constexpr std::array kCheckers = {
     "engine", "log",      "state",     "atlas", "model",  "durable", "linear",   "linearizable", "sessions",
     "expiry", "watches",  "resources", "files", "locks",  "calls",   "delays",   "disaster",     "transfers",
-    "keys",   "liveness", "identity",  "turns", "memory", "repair",  "progress", "diagnosis"};
+    "keys",   "liveness", "identity",  "turns", "memory", "repair",  "progress", "diagnosis",    "links"};
 
 class CellObserver;
 

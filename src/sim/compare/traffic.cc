@@ -6,6 +6,7 @@
 #include "base/assert.h"
 #include "env/channel.h"
 #include "wire/peer/engine_message.h"
+#include "wire/peer/snapshot_messages.h"
 
 namespace conclave::sim::compare {
 namespace {
@@ -54,8 +55,10 @@ TrafficMeter::Name TrafficMeter::name_of(ReplicaId from, ReplicaId to, BytesView
     CONCLAVE_ASSERT(message.has_value());
     return name_of_engine_message(from, to, *message);
   }
-  return {.kind = std::string(kNames.at(static_cast<uint8_t>(frame[1]) - 1u)),
-          .background = *channel == env::Channel::signs};
+  const auto type = static_cast<uint8_t>(frame[1]);
+  if (type == wire::peer::SnapshotRange::kType) return {.kind = "SnapshotRange", .background = false};
+  if (type == wire::peer::SnapshotBusy::kType) return {.kind = "SnapshotBusy", .background = false};
+  return {.kind = std::string(kNames.at(type - 1u)), .background = *channel == env::Channel::signs};
 }
 
 TrafficMeter::Name TrafficMeter::name_of_engine_message(ReplicaId from, ReplicaId to,

@@ -38,7 +38,8 @@ TEST(Traffic, HasTheNamesOfTheDriversMessages) {
   meter.sent(kOne, kTwo, wire::peer::encode(wire::peer::SnapshotOffer{}));
   meter.sent(kTwo, kOne, wire::peer::encode(wire::peer::SnapshotPull{}));
   meter.sent(kOne, kTwo, wire::peer::encode(wire::peer::SnapshotChunk{}));
-  for (const std::string name : {"Answers", "SnapshotOffer", "SnapshotPull", "SnapshotChunk"}) {
+  meter.sent(kTwo, kOne, wire::peer::encode(wire::peer::SnapshotRange{}));
+  for (const std::string name : {"Answers", "SnapshotOffer", "SnapshotPull", "SnapshotRange", "SnapshotChunk"}) {
     EXPECT_EQ(meter.traffic().kinds.count(name), 1u) << name;
   }
 }

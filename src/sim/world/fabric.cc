@@ -70,11 +70,54 @@ Channel::Item Fabric::reset_by_peer() {
   return {.bytes = {}, .end = Error{ErrorKind::closed, "connection reset by peer"}};
 }
 
+Duration Fabric::time_on_wire(Link& link, size_t bytes) {
+  constexpr Duration kRetransmissionTimeout = Duration::millis(200);
+  link.bytes_sent += bytes;
+  if (link.shape.bytes_per_second == 0) return link.shape.delay;
+  const Instant now = scheduler_.now();
+  const bool overflows = link.busy_until - now > link.shape.queue;
+  link.busy_until = std::max(link.busy_until, now) +
+                    Duration::micros(static_cast<int64_t>(bytes * 1'000'000 / link.shape.bytes_per_second));
+  return link.busy_until - now + link.shape.delay + (overflows ? kRetransmissionTimeout : Duration{0});
+}
+
+void Fabric::announce_parts(Channel& channel, Channel::Side sender, const Channel::Item& item) {
+  constexpr Duration kInterval = Duration::millis(50);
+  const auto& from = channel.at(sender);
+  if (drops(*from.out, item)) return;
+  const auto on_wire = static_cast<int64_t>(item.bytes.size() * 1'000'000 / from.out->shape.bytes_per_second);
+  for (Duration early = kInterval; early.us < on_wire; early = early + kInterval) {
+    scheduler_.at(from.last_arrival - early, [shared = channel.shared_from_this(), sender] {
+      const Channel::Side receiver = Channel::other(sender);
+      ChannelEnd* const end = shared->at(receiver).end;
+      const bool flows = !shared->fabric_->blocked(*shared->at(sender).out) && shared->at(sender).held.empty();
+      if (flows && shared->open(receiver) && end != nullptr) end->on_partial_message();
+    });
+  }
+}
+
+void Fabric::time_out_if_dropped(const std::shared_ptr<Channel>& channel, Channel::Side sender) {
+  scheduler_.after(break_after_, [this, channel, sender] {
+    const auto& from = channel->at(sender);
+    if (from.held.empty() || !drops(*from.out, from.held.front())) return;
+    break_channel(channel, Error{ErrorKind::timed_out, "connection timed out"});
+  });
+}
+
+void Fabric::set_shape(HostId from, HostId to, const LinkShape& shape) {
+  trace_.record(scheduler_.now(), "link shaped", from.value, to.value, shape.bytes_per_second);
+  Link& it = link(from, to);
+  it.shape = shape;
+  scheduler_.after(Duration{0}, [this, from, to] { unclog(from, to); });
+}
+
 void Fabric::transmit(Channel& channel, Channel::Side sender, Channel::Item item) {
   auto& from = channel.at(sender);
   const HostId to = channel.at(Channel::other(sender)).host;
   const Duration delay = item.aside ? from.out->options.latency_min : latency(*from.out, from.host, to, random_);
-  from.last_arrival = std::max(from.last_arrival, scheduler_.now() + delay);
+  from.last_arrival =
+      std::max(from.last_arrival, scheduler_.now() + delay + time_on_wire(*from.out, item.bytes.size()));
+  if (from.out->shape.bytes_per_second > 0) announce_parts(channel, sender, item);
   from.in_flight.push_back(std::move(item));
   scheduler_.at(from.last_arrival,
                 [shared = channel.shared_from_this(), sender] { shared->fabric_->arrive(shared, sender); });
@@ -84,7 +127,8 @@ void Fabric::arrive(const std::shared_ptr<Channel>& channel, Channel::Side sende
   auto& from = channel->at(sender);
   Channel::Item item = std::move(from.in_flight.front());
   from.in_flight.pop_front();
-  if (blocked(*from.out) || !from.held.empty()) {
+  if (blocked(*from.out) || !from.held.empty() || drops(*from.out, item)) {
+    if (from.held.empty() && drops(*from.out, item)) time_out_if_dropped(channel, sender);
     from.held.push_back(std::move(item));
   } else {
     deliver(channel, sender, std::move(item));
@@ -118,7 +162,10 @@ void Fabric::release_held(const std::shared_ptr<Channel>& channel, Channel::Side
   auto& from = channel->at(sender);
   if (blocked(*from.out)) return;  // again meanwhile
   std::deque<Channel::Item> held;
-  held.swap(from.held);
+  for (; !from.held.empty() && !drops(*from.out, from.held.front()); from.held.pop_front()) {
+    held.push_back(std::move(from.held.front()));
+  }
+  if (!from.held.empty()) time_out_if_dropped(channel, sender);
   for (auto& item : held) deliver(channel, sender, std::move(item));
 }
 

@@ -37,6 +37,8 @@ class ChannelEnd {
  public:
   virtual ~ChannelEnd() = default;
   virtual void on_message(Bytes bytes) = 0;
+  // A part of a message has arrived over a narrow link.
+  virtual void on_partial_message() {}
   // The other side sends no more, and still receives.
   virtual void on_data_end() {}
   virtual void on_end(const Error& reason) = 0;  // the last call
@@ -104,6 +106,8 @@ class Fabric {
   void set_link(HostId from, HostId to, const LinkOptions& options);
   // Those there are and those to come.
   void set_all_links(const LinkOptions& options);
+  const Link& look_at(HostId from, HostId to) { return link(from, to); }
+  void set_shape(HostId from, HostId to, const LinkShape& shape);
   // One way: what `from` sends to `to` is held back.
   void cut(HostId from, HostId to);
   void heal(HostId from, HostId to);
@@ -153,6 +157,12 @@ class Fabric {
     return link.cut || scheduler_.now() < std::max(link.clogged_until, link.stalled_until);
   }
   Duration latency(const Link& link, HostId from, HostId to, Random& random);
+  static bool drops(const Link& link, const Channel::Item& item) {
+    return link.shape.packet_bytes_max != 0 && item.bytes.size() > link.shape.packet_bytes_max;
+  }
+  Duration time_on_wire(Link& link, size_t bytes);
+  void announce_parts(Channel& channel, Channel::Side sender, const Channel::Item& item);
+  void time_out_if_dropped(const std::shared_ptr<Channel>& channel, Channel::Side sender);
   void transmit(Channel& channel, Channel::Side sender, Channel::Item item);
   static Channel::Item reset_by_peer();
   size_t readable(const Channel& channel, Channel::Side receiver, size_t arrived);

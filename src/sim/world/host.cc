@@ -44,7 +44,7 @@ Host::Incarnation::Incarnation(Host& host, uint64_t number, uint64_t seed)
       snapshot_worker(host.around_.scheduler, host.around_.trace, life, executor, host.disk_,
                       fork(seed, host.id_.value, number, 3)),
       files(life, host.disk_),
-      peers(host.around_.mesh, life),
+      peers(host.around_.mesh, life, clock, executor),
       network(host.around_.hub, life),
       entropy(fork(seed, host.id_.value, number, 4)),
       faults(host.faults_ != nullptr ? *host.faults_ : host.no_faults_) {}

@@ -38,8 +38,20 @@ struct LinkOptions {
   }
 };
 
+// The physical limits of a link, for connections. All connections over it share them.
+struct LinkShape {
+  uint64_t bytes_per_second = 0;  // 0: unlimited
+  // A message that finds the queue of a limited link this long is lost, and TCP repeats it after its timeout.
+  Duration queue = Duration::millis(200);
+  Duration delay{0};              // in addition to the latency
+  uint64_t packet_bytes_max = 0;  // A longer message never arrives, so its connection times out. 0: no limit.
+};
+
 struct Link {
   LinkOptions options;
+  LinkShape shape = {};
+  Instant busy_until{0};  // with what it has been given to carry
+  uint64_t bytes_sent = 0;
   bool cut = false;
   uint64_t generation = 0;   // counts cuts and heals
   Instant clogged_until{0};  // held back until then

@@ -75,6 +75,15 @@ class World {
   }
   void set_all_links(const LinkOptions& link) { fabric_.set_all_links(link); }
 
+  // Bandwidth, distance and packet size, one way.
+  LinkShape shape(uint32_t from, uint32_t to) { return fabric_.look_at(HostId(from), HostId(to)).shape; }
+  void set_shape(uint32_t from, uint32_t to, const LinkShape& shape) {
+    fabric_.set_shape(HostId(from), HostId(to), shape);
+  }
+  uint64_t bytes_sent(uint32_t from, uint32_t to) { return fabric_.look_at(HostId(from), HostId(to)).bytes_sent; }
+  // Each look-up of a peer's name takes this long on that replica's host.
+  void set_resolver_delay(ReplicaId replica, Duration delay) { mesh_.set_resolver_delay(replica, delay); }
+
   // --- partitions, by cuts. `hosts` of a ring are in its order.
   // Cuts every link between the two groups, both ways. A host in neither sees both: a bridge.
   void partition(const std::vector<uint32_t>& a, const std::vector<uint32_t>& b);

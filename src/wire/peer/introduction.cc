@@ -6,7 +6,7 @@
 
 namespace conclave::wire::peer {
 
-using MemberMessages = Vocabulary<env::Channel::members, 2, Introduction, Rank, Credentials, Healthy>;
+using MemberMessages = Vocabulary<env::Channel::members, 2, Introduction, Rank, Credentials, Healthy, Suspicion>;
 
 static void put(Encoder& out, const Introduction& introduction) {
   out.fixed(introduction.call);
@@ -106,6 +106,16 @@ static void get(Decoder& in, Healthy& healthy) {
   if (healthy.zone.size() > Healthy::kZoneBytesMax) in.fault();
 }
 
+static void put(Encoder& out, const Suspicion& suspicion) {
+  out.u8(suspicion.member.value);
+}
+static void get(Decoder& in, Suspicion& suspicion) {
+  suspicion.member = ReplicaId(in.u8());
+}
+
+Bytes encode(const Suspicion& message) {
+  return MemberMessages::encode(message);
+}
 Bytes encode(const Healthy& message) {
   return MemberMessages::encode(message);
 }

@@ -58,12 +58,20 @@ struct Healthy {
   std::string zone;
 };
 
-using MemberMessage = std::variant<Introduction, Rank, Credentials, Healthy>;
+// The sender, a master, would replace this member, although other replicas hear it. It hands over instead, and the next
+// master decides. It goes only to peers with env::kHearsSuspicions.
+struct Suspicion {
+  static constexpr uint8_t kType = 19;
+  ReplicaId member;
+};
+
+using MemberMessage = std::variant<Introduction, Rank, Credentials, Healthy, Suspicion>;
 
 Bytes encode(const Introduction& message);
 Bytes encode(const Rank& message);
 Bytes encode(const Credentials& message);
 Bytes encode(const Healthy& message);
+Bytes encode(const Suspicion& message);
 // Errors: unsupported (version), corrupt (anything else that is not a whole message of the channel).
 Result<MemberMessage> decode_member_message(BytesView frame);
 

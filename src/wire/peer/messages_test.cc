@@ -71,6 +71,9 @@ std::vector<Sample> samples() {
        "020409000000000000000a0301818080803009808040"},
       {kSnapshots, encode(SnapshotPull{Index(10), 4096}), "02050a8020"},
       {kSnapshots, encode(SnapshotChunk{Index(10), 4096, "bytes"}), "02060a8020056279746573"},
+      {kSnapshots, encode(SnapshotRange{Index(10), 4096, 5}), "02300a802005"},
+      {kSnapshots, encode(SnapshotBusy{Index(10)}), "02310a"},
+      {kMembers, encode(Suspicion{ReplicaId(3)}), "021303"},
       {kSigns, encode(TouchesHeard{7}), "02070700000000000000"},
       {kMembers,
        encode(Introduction{1,
@@ -137,6 +140,12 @@ TEST(PeerMessages, TheMarksOfAReportAreFewAndInOrder) {
   EXPECT_TRUE(decode_digest_message(encode(report)));
   report.marks.push_back({Index(1000), 1});
   EXPECT_FALSE(decode_digest_message(encode(report)));
+}
+
+TEST(PeerMessages, ARangeIsAtMostOneChunk) {
+  EXPECT_TRUE(decode_snapshot_message(encode(SnapshotRange{Index(1), 0, kSnapshotChunkBytesMax})));
+  EXPECT_FALSE(decode_snapshot_message(encode(SnapshotRange{Index(1), 0, kSnapshotChunkBytesMax + 1})));
+  EXPECT_FALSE(decode_snapshot_message(encode(SnapshotRange{Index(1), 0, 0})));
 }
 
 TEST(PeerMessages, SurviveTheWire) {

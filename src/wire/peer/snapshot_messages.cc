@@ -4,7 +4,8 @@
 
 namespace conclave::wire::peer {
 
-using SnapshotMessages = Vocabulary<env::Channel::snapshots, 2, SnapshotOffer, SnapshotPull, SnapshotChunk>;
+using SnapshotMessages =
+    Vocabulary<env::Channel::snapshots, 2, SnapshotOffer, SnapshotPull, SnapshotChunk, SnapshotRange, SnapshotBusy>;
 
 static void put(Encoder& out, const SnapshotOffer& offer) {
   out.fixed(offer.cell.value);
@@ -43,6 +44,31 @@ static void get(Decoder& in, SnapshotChunk& chunk) {
   chunk.bytes = in.string();
 }
 
+static void put(Encoder& out, const SnapshotRange& range) {
+  out.varint(range.index.value);
+  out.varint(range.offset);
+  out.varint(range.size);
+}
+static void get(Decoder& in, SnapshotRange& range) {
+  range.index = Index(in.varint());
+  range.offset = in.varint();
+  range.size = in.varint();
+  if (range.size == 0 || range.size > kSnapshotChunkBytesMax) in.fault();
+}
+
+static void put(Encoder& out, const SnapshotBusy& busy) {
+  out.varint(busy.index.value);
+}
+static void get(Decoder& in, SnapshotBusy& busy) {
+  busy.index = Index(in.varint());
+}
+
+Bytes encode(const SnapshotRange& message) {
+  return SnapshotMessages::encode(message);
+}
+Bytes encode(const SnapshotBusy& message) {
+  return SnapshotMessages::encode(message);
+}
 Bytes encode(const SnapshotOffer& message) {
   return SnapshotMessages::encode(message);
 }

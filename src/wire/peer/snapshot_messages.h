@@ -21,6 +21,9 @@ struct SnapshotOffer {
   uint64_t size = 0;
 };
 
+constexpr uint64_t kSnapshotChunkBytesMax = 1 << 20;
+
+// Asks for a chunk of the maximum size.
 struct SnapshotPull {
   static constexpr uint8_t kType = 5;
   Index index;
@@ -34,11 +37,27 @@ struct SnapshotChunk {
   Bytes bytes;
 };
 
-using SnapshotMessage = std::variant<SnapshotOffer, SnapshotPull, SnapshotChunk>;
+// Asks for a chunk of this size. It and the next message go only to a peer with env::kPullsRanges.
+struct SnapshotRange {
+  static constexpr uint8_t kType = 48;
+  Index index;
+  uint64_t offset = 0;
+  uint64_t size = 0;
+};
+
+// Answers an offer: the sender is making progress with downloading, verifying or loading this snapshot.
+struct SnapshotBusy {
+  static constexpr uint8_t kType = 49;
+  Index index;
+};
+
+using SnapshotMessage = std::variant<SnapshotOffer, SnapshotPull, SnapshotChunk, SnapshotRange, SnapshotBusy>;
 
 Bytes encode(const SnapshotOffer& message);
 Bytes encode(const SnapshotPull& message);
 Bytes encode(const SnapshotChunk& message);
+Bytes encode(const SnapshotRange& message);
+Bytes encode(const SnapshotBusy& message);
 // Errors: unsupported (version), corrupt (anything else that is not a whole message of the channel).
 Result<SnapshotMessage> decode_snapshot_message(BytesView frame);
 

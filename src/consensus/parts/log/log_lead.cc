@@ -27,13 +27,18 @@ void LogLead::append(EntryKind kind, std::vector<Blob> payloads) {
 
 void LogLead::pump(ReplicaId to, Progress& peer) {
   while (peer.placed() && peer.next() <= last()) {
-    if (peer.needs_snapshot(server_.log.first())) return request_snapshot(to, peer, server_.log.base());
+    if (peer.needs_old_entries(server_.log.first())) return request_old_entries(to, peer, server_.log.base());
     const Index prev = peer.next().prev();
     std::vector<Entry> entries = next_entries(peer, server_.log, last());
     if (entries.empty()) return;
-    send_entries(to, prev, std::move(entries));
+    send_entries(to, prev, server_.log.ballot_at(prev), std::move(entries));
     told(server_.log.committed());
   }
+}
+
+void LogLead::send_old_entries(ReplicaId to, Ballot before, std::vector<Entry> entries) {
+  const Index prev = entries.front().index.prev();
+  send_entries(to, prev, before, std::move(entries));
 }
 
 bool LogLead::copied(ReplicaId from, const Copied& answer) {
@@ -68,15 +73,15 @@ void LogLead::differs(ReplicaId from, const Differs& answer) {
   const Index below = std::min(answer.hint_index, answer.prev_index.prev());
   const Index place = server_.log.last_of_round(below, answer.hint_round, server_.log.base());
   peer->probe(place.next());
-  // Below the base nothing else can be asked before the snapshot is there.
-  if (place < server_.log.base()) return request_snapshot(from, *peer, server_.log.base());
   heartbeat(from, *peer);
 }
 
-// A question: is your log as ours up to what you are sent next? As far as it is in memory.
+// A question: is your log as ours up to what you are sent next? If that entry is not in memory, the question is about
+// the empty log, which every follower has. The answer then reports how much of its log is certain to be ours.
 void LogLead::send_heartbeat(ReplicaId to, const Progress& peer) {
   const Index prev = peer.placed() ? peer.received() : peer.next().prev();
-  send_entries(to, std::max(prev, server_.log.base()), {});
+  if (prev < server_.log.base()) return send_entries(to, Index(), Ballot(), {});
+  send_entries(to, prev, server_.log.ballot_at(prev), {});
 }
 
 Index LogLead::durable_at(ReplicaId id) const {

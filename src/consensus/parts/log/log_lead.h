@@ -61,7 +61,7 @@ class LogLead : public Lead {
 
   // --- what the engine adds
   // `entries` follow the one at `prev`. Without any it is a heartbeat, which asks whether the follower has that one.
-  virtual void send_entries(ReplicaId to, Index prev, std::vector<Entry> entries) = 0;
+  virtual void send_entries(ReplicaId to, Index prev, Ballot prev_ballot, std::vector<Entry> entries) = 0;
   // Tells how far the log is committed, and nothing else.
   virtual void tell_committed(ReplicaId to) = 0;
 
@@ -70,6 +70,7 @@ class LogLead : public Lead {
   bool may_propose() const final { return serves(); }
   bool takes(const Blob& payload) final;
   void pump(ReplicaId to, Progress& peer) final;
+  void send_old_entries(ReplicaId to, Ballot before, std::vector<Entry> entries) final;
   void send_heartbeat(ReplicaId to, const Progress& peer) final;
   void send_committed(ReplicaId to, const Progress& peer) final {
     if (peer.placed()) tell_committed(to);

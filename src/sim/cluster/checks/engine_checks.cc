@@ -81,6 +81,8 @@ class EngineChecks::Seat final : public replica::EngineObserver {
       became_durable(persisted->persist);
     } else if (const auto* received = std::get_if<consensus::MessageReceived>(&event.body)) {
       heard_[received->from] = checks_.true_time_();
+    } else if (const auto* busy = std::get_if<consensus::LinkBusy>(&event.body)) {
+      heard_[busy->peer] = checks_.true_time_();
     } else if (const auto* barrier = std::get_if<consensus::ReadBarrier>(&event.body)) {
       barriers_[barrier->token] = checks_.acknowledged_;
     } else if (const auto* installed = std::get_if<consensus::SnapshotInstalled>(&event.body)) {

@@ -1,6 +1,7 @@
 #include "sim/cluster/clients/workload.h"
 
 #include <array>
+#include <cstring>
 #include <utility>
 
 namespace conclave::sim {
@@ -127,7 +128,13 @@ Bytes Workload::unique_data() {
   Bytes data = name_ + "-" + std::to_string(++written_);
   // Most values are small; one in eight may have any size.
   const uint64_t room = static_cast<uint64_t>(plan_.data_bytes_max) / (random_.chance(1, 8) ? 1 : 16);
-  data.append(random_.below(room + 1), '.');
+  const size_t filling = random_.below(room + 1);
+  data.append(filling, '.');
+  if (!plan_.random_data) return data;
+  for (size_t at = data.size() - filling + 1; at + sizeof(uint64_t) <= data.size(); at += sizeof(uint64_t)) {
+    const uint64_t word = random_.u64();
+    std::memcpy(&data[at], &word, sizeof(word));
+  }
   return data;
 }
 

@@ -51,6 +51,8 @@ void Nemesis::strike(const Fault& fault) {
     struck = strike_frames(fault);
   } else if (fault.kind <= FaultKind::wall_clock_jump) {
     struck = strike_clock(fault, choice);
+  } else if (fault.kind >= FaultKind::narrow_links) {
+    struck = strike_links(fault, choice);
   } else if (fault.kind <= FaultKind::misdirected_write || fault.kind >= FaultKind::disk_slow) {
     struck = strike_disk(fault, choice);
   } else if (fault.kind == FaultKind::fault_points) {

@@ -24,7 +24,7 @@
 
 namespace conclave::sim {
 
-constexpr size_t kFaultKinds = static_cast<size_t>(FaultKind::disk_taken) + 1;
+constexpr size_t kFaultKinds = static_cast<size_t>(FaultKind::slow_names) + 1;
 
 class Nemesis {
  public:
@@ -78,6 +78,8 @@ class Nemesis {
   bool strike_process(const Fault& fault, Random& choice);
   bool strike_network(const Fault& fault, Random& choice);
   bool strike_frames(const Fault& fault);
+  bool strike_links(const Fault& fault, Random& choice);
+  void shape_links();
   bool strike_clock(const Fault& fault, Random& choice);
   bool strike_disk(const Fault& fault, Random& choice);
   bool strike_client(const Fault& fault, Random& choice);
@@ -114,6 +116,7 @@ class Nemesis {
   LinkOptions usual_links_;
   std::map<uint64_t, std::function<void(LinkOptions&)>> link_changes_;  // that last, in the order made
   uint64_t last_link_change_ = 0;
+  std::list<std::pair<ReplicaId, Fault>> bad_links_;  // The faults of strike_links() that last.
   bool cell_is_lost_ = false;
   std::set<ReplicaId> given_up_;
   std::set<ReplicaId> held_down_;

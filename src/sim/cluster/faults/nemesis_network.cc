@@ -130,6 +130,38 @@ void Nemesis::set_links() {
   world_.set_all_links(links);
 }
 
+bool Nemesis::strike_links(const Fault& fault, Random& choice) {
+  const auto id = resolve(fault.target, choice);
+  if (!id || fault.amount == 0) return false;
+  const auto entry = bad_links_.emplace(bad_links_.end(), *id, fault);
+  shape_links();
+  undo_after(fault.lasting, [this, entry] {
+    bad_links_.erase(entry);
+    shape_links();
+  });
+  return true;
+}
+
+// Of several faults of one kind on a link, the latest one counts.
+void Nemesis::shape_links() {
+  for (const ReplicaId from : cell_.replicas()) {
+    Duration resolver_delay{0};
+    for (const ReplicaId to : cell_.replicas()) {
+      LinkShape shape;
+      for (const auto& [id, fault] : bad_links_) {
+        if (id != from && id != to) continue;
+        const Duration time = Duration::micros(static_cast<int64_t>(fault.amount));
+        if (fault.kind == FaultKind::narrow_links) shape.bytes_per_second = fault.amount;
+        if (fault.kind == FaultKind::distant_links) shape.delay = time / 2;
+        if (fault.kind == FaultKind::drop_large_packets) shape.packet_bytes_max = fault.amount;
+        if (fault.kind == FaultKind::slow_names && id == from) resolver_delay = time;
+      }
+      if (from != to) world_.set_shape(from.value, to.value, shape);
+    }
+    world_.set_resolver_delay(from, resolver_delay);
+  }
+}
+
 bool Nemesis::strike_clock(const Fault& fault, Random& choice) {
   const auto id = resolve(fault.target, choice);
   if (!id) return false;

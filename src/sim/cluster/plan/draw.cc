@@ -9,6 +9,7 @@
 #include "sim/cluster/plan/foreign_disks.h"
 #include "sim/cluster/plan/idle_client.h"
 #include "sim/cluster/plan/keys.h"
+#include "sim/cluster/plan/links.h"
 #include "sim/cluster/plan/lost_in_turn.h"
 #include "sim/cluster/plan/memory_faults.h"
 #include "sim/cluster/plan/pauses.h"
@@ -202,11 +203,7 @@ class Drawing {
     return with_onlooker();
   }
 
-  Plan digests() {
-    plan_ = one_in(4) ? locks() : swarm();
-    add_memory_faults(random_, &plan_);
-    return std::move(plan_);
-  }
+  Plan digests() { return with_memory_faults(one_in(4) ? locks() : swarm(), random_); }
 
   Plan standard() {
     plan_.replicas = 5;
@@ -483,6 +480,9 @@ Plan draw_without_witnesses(uint64_t seed, Profile profile, Duration safety) {
       return with_archive(seed % 4 == 0 ? drawing.disasters() : seed % 4 == 1 ? drawing.swarm() : drawing.members());
     case Profile::repair:
       return with_repair(drawing.swarm());
+    case Profile::links:
+      if (seed % 4 == 0) return with_bad_links(seed % 8 == 0 ? with_repair(drawing.swarm()) : drawing.swarm());
+      return seed % 4 == 1 ? plan_with_large_writes(seed, safety) : plan_with_laggard(seed, safety, seed % 4 == 2);
     default:
       return profile == Profile::health ? plan_with_lasting_faults(seed, safety) : drawing.standard();
   }

@@ -54,6 +54,10 @@ constexpr std::array kTypes = {
     FaultType{FaultKind::foreign_disk, "foreign-disk"},
     FaultType{FaultKind::disk_slow, "disk-slow"},
     FaultType{FaultKind::disk_taken, "disk-taken"},
+    FaultType{FaultKind::narrow_links, "narrow-links"},
+    FaultType{FaultKind::distant_links, "distant-links"},
+    FaultType{FaultKind::drop_large_packets, "drop-large-packets"},
+    FaultType{FaultKind::slow_names, "slow-names"},
 };
 
 std::string_view next_word(std::string_view& line) {

@@ -75,6 +75,11 @@ enum class FaultKind : uint8_t {
   // disks
   disk_slow,   // each sync takes `amount` microseconds longer, for `lasting`
   disk_taken,  // another program takes all free space for `lasting`, including what the replica frees
+  // the links between one replica and all others
+  narrow_links,        // They carry `amount` bytes per second.
+  distant_links,       // Their round trip takes `amount` microseconds longer.
+  drop_large_packets,  // They drop what is longer than `amount` bytes.
+  slow_names,          // Each look-up of the replica takes `amount` microseconds.
 };
 
 struct FaultType {

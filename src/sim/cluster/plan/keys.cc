@@ -23,7 +23,7 @@ Plan with_bulk(Plan plan) {
   plan.snapshot_entries = std::max<int64_t>(plan.snapshot_entries, 200);
   plan.snapshot_slice_bytes = Plan().snapshot_slice_bytes / plan.work_factor;
   plan.journal_segment_bytes = Plan().journal_segment_bytes;
-  if (plan.seed % 4 == 1) add_memory_faults(random, &plan);
+  if (plan.seed % 4 == 1) plan = with_memory_faults(std::move(plan), random);
   return plan;
 }
 

@@ -8,6 +8,6 @@ namespace conclave::sim {
 
 // Among the faults that the plan has, bits flip in the memory of any replica, and one replica applies wrongly. Disks
 // stay intact: a replica with a damaged one may be of no help to another.
-void add_memory_faults(Random& random, Plan* plan);
+Plan with_memory_faults(Plan plan, Random& random);
 
 }  // namespace conclave::sim

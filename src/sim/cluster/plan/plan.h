@@ -69,6 +69,7 @@ struct Plan {
   int64_t pipelined = 1;                                      // operations of one client under way
   int64_t keys = 4;
   int64_t data_bytes_max = 40;
+  bool random_data = false;  // It does not compress.
   // Shares of the operations.
   int64_t share_create = 10, share_remove = 8, share_set = 25, share_get = 25, share_exists = 6, share_children = 8;
   int64_t share_sync_get = 8, share_multi = 5, share_sequential = 5;
@@ -144,6 +145,9 @@ struct Plan {
 
   // Replicas measure and probe their disks, and progress and diagnosis are checked while faults last.
   bool health_checks = false;
+
+  // The time and the bytes that a replica takes to catch up are bounded (catch_up_checks.h).
+  bool catch_up_checks = false;
 
   std::vector<Fault> faults;  // by time
 

@@ -15,6 +15,7 @@ namespace {
 // Longer than the master needs to notice that a replica has failed or lags.
 constexpr Duration kMargin = Duration::seconds(3);
 constexpr Duration kAnswerTimeMax = Duration::millis(100);
+constexpr Duration kGapMin = Duration::millis(500);
 constexpr Duration kStableFor = Duration::millis(1500);
 
 std::vector<ReplicaId> without(const std::vector<ReplicaId>& all, const std::vector<ReplicaId>& some) {
@@ -52,15 +53,20 @@ class RepairSupervisor::Life final : public replica::EngineObserver {
     }
   }
 
-  // The peer may have returned in the moment between the decision and the proposal.
+  // Adds up the peer's silences since it last recovered. It may have returned between the decision and the proposal.
   bool was_silent(ReplicaId peer, Duration silence, Instant now) const {
     const auto heard = heard_at_.find(peer);
     if (heard == heard_at_.end()) return true;
+    Duration total{0}, answered{0};
     Instant end = now;
-    for (auto at = heard->second.rbegin(); at != heard->second.rend() && now - end <= kMargin; end = *at++) {
-      if (end - *at >= silence) return true;
+    for (auto at = heard->second.rbegin(); at != heard->second.rend(); end = *at++) {
+      const bool is_gap = end - *at > kGapMin;
+      total = is_gap ? total + (end - *at) : total;
+      answered = is_gap ? Duration{0} : answered + (end - *at);
+      if (total >= silence) return true;
+      if (answered > kStableFor + kMargin) return false;
     }
-    return now - heard->second.front() <= kMargin;
+    return true;  // It was also silent before its first answer.
   }
 
  private:
@@ -140,6 +146,7 @@ std::string RepairSupervisor::objection(ReplicaId master, const consensus::Membe
   for (const ReplicaId id : without(losing, without_disk)) {
     // A replica counts as failed until its disk has worked for some seconds.
     if (disk_failed_at_.contains(id) && cell_.world().now() - disk_failed_at_[id] <= kMargin * 3) continue;
+    if (cell_.world().now() - worked_at_[id] >= cell_.plan().repair_after) continue;
     if (!life.was_silent(id, cell_.plan().repair_after, now))
       return "the replaced voter was not silent for long enough";
   }

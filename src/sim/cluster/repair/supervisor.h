@@ -5,7 +5,8 @@
 //   - One change at a time: at most one replica gains a vote and at most one loses it, and the log has named them.
 //   - Never fewer tolerated failures: the number of working voters beyond a quorum does not fall, nor does the number
 //     of voters that have their disks, and whoever gains a vote works.
-//   - No flapping: a voter with its disk loses its vote only if it has not answered the master for the whole set time.
+//   - No flapping: a voter with its disk loses its vote only if it has lagged for the set time, or has not answered the
+//     master for that long in total since it last recovered.
 #pragma once
 
 #include <map>

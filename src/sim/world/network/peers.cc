@@ -2,26 +2,48 @@
 
 #include <algorithm>
 
+#include "base/assert.h"
+#include "env/link/peer_lanes.h"
+#include "sim/world/network/names.h"
+
 namespace conclave::sim {
 namespace {
 
 constexpr uint64_t kConnectMinUs = 500, kConnectMaxUs = 20'000;  // until the next attempt to connect succeeds
 constexpr Duration kPauseAfterRefusal = Duration::seconds(1);
+constexpr Duration kConnectTimeout = Duration::seconds(2);
+
+// Digests and vitals draw no random numbers, so that their intervals do not change what a seed means.
+bool draws_nothing(BytesView frame) {
+  const auto channel = env::channel_of(frame);
+  return channel == env::Channel::digests || channel == env::Channel::health;
+}
 
 }  // namespace
 
 // One end of a peer connection. Shared, so that it outlives a callback that replaces it, and what waits for the loop.
-class Peers::End final : public ChannelEnd, public std::enable_shared_from_this<Peers::End> {
+class Peers::End final : public ChannelEnd,
+                         private env::PeerLanes::Connection,
+                         public std::enable_shared_from_this<Peers::End> {
  public:
-  End(Peers& owner, ReplicaId peer, uint64_t let_in_by, std::shared_ptr<Channel> channel, Channel::Side side)
-      : owner_(owner), peer_(peer), let_in_by_(let_in_by), channel_(std::move(channel)), side_(side) {
+  End(Peers& owner, const Peers& other, std::shared_ptr<Channel> channel, Channel::Side side)
+      : owner_(owner),
+        peer_(other.self_),
+        let_in_by_(other.table_.version),
+        channel_(std::move(channel)),
+        side_(side),
+        has_lanes_((owner.features_ & other.features_ & env::kSplitsFrames) != 0),
+        lanes_(owner.clock_, *this, kQueueBytesMax) {
     channel_->attach(side_, this);
   }
-  void send(Bytes frame, bool aside = false) {
-    if (channel_->outstanding(side_) + frame.size() <= kQueueBytesMax) channel_->send(side_, std::move(frame), aside);
+  void send(Bytes frame, env::PeerLane lane) {
+    if (queued_bytes() + frame.size() > kQueueBytesMax) return;
+    if (!has_lanes_) return write(std::move(frame));
+    lanes_.send(std::move(frame), lane);
   }
+  const env::PeerLanes& lanes() const { return lanes_; }
   const LinkOptions& link() const { return channel_->options(side_); }
-  size_t queued_bytes() const { return channel_->outstanding(side_); }
+  size_t queued_bytes() const { return channel_->outstanding(side_) + lanes_.queued_bytes(); }
   void close() { channel_->finish(side_, Error{ErrorKind::closed, "closed by the other side"}); }
   void retire() { retired_ = true; }
   // Version of the members that the peer knew when it connected.
@@ -31,22 +53,54 @@ class Peers::End final : public ChannelEnd, public std::enable_shared_from_this<
   void on_message(Bytes frame) override {
     owner_.life_->enter([end = shared_from_this(), moved = std::move(frame)] {
       end->channel_->consumed(end->side_, moved.size());
-      if (!end->retired_) end->owner_.deliver(end->peer_, moved);
+      if (end->retired_) return;
+      if (!end->has_lanes_) return end->deliver(moved);
+      const Result<> taken = end->lanes_.receive(moved);
+      CONCLAVE_ASSERT(taken.has_value());
     });
   }
-  void on_end(const Error& /*reason*/) override {
+  void on_partial_message() override {
     owner_.life_->enter([end = shared_from_this()] {
-      if (!end->retired_) end->owner_.down(end->peer_);
+      if (end->retired_) return;
+      if (end->has_lanes_) end->lanes_.on_partial_frame();
+      end->on_activity(env::LinkActivity::receiving);
     });
   }
+  void on_end(const Error& reason) override {
+    owner_.life_->enter([end = shared_from_this(), reason] {
+      if (end->retired_) return;
+      end->owner_.stalls_[end->peer_].on_closed(reason, end->lanes_.unconfirmed_bytes(), end->owner_.clock_.now());
+      end->owner_.down(end->peer_);
+    });
+  }
+
+  // env::PeerLanes::Connection
+  void write(Bytes frame) override {
+    const bool aside = draws_nothing(frame) || frame.starts_with('\0');
+    channel_->send(side_, std::move(frame), aside);
+  }
+  void deliver(BytesView frame) override { owner_.deliver(peer_, frame); }
+  void on_activity(env::LinkActivity activity) override { owner_.tell_activity(peer_, activity); }
 
   Peers& owner_;
   ReplicaId peer_;
   uint64_t let_in_by_;
   std::shared_ptr<Channel> channel_;
   Channel::Side side_;
+  const bool has_lanes_;
+  env::PeerLanes lanes_;
   bool retired_ = false;  // replaced or down: the receiver hears nothing of it any more
 };
+
+Peers::Peers(PeerMesh& mesh, std::shared_ptr<Life> life, const env::Clock& clock, env::Executor& executor)
+    : mesh_(mesh),
+      life_(std::move(life)),
+      clock_(clock),
+      self_(static_cast<uint8_t>(life_->host.value)),
+      names_(clock, executor, [this, &executor](const std::string& name, env::NameCache::Done done) {
+        executor.schedule(mesh_.resolver_delay(self_),
+                          [name, done = std::move(done)]() mutable { done(env::NameCache::Hosts{name}); });
+      }) {}
 
 void Peers::set_peers(env::PeerTable table) {
   for (auto& [peer, address] : table.replicas) {
@@ -75,16 +129,27 @@ void Peers::start() {
   mesh_.join(*this);
 }
 
-void Peers::send(ReplicaId to, Bytes frame) {
+void Peers::transmit(ReplicaId to, Bytes frame, env::PeerLane lane) {
   const auto it = ends_.find(to);
   if (it == ends_.end()) return;
   mesh_.note_sent(self_, to, frame);
-  // Digests and vitals draw no random numbers, so that their intervals do not change what a seed means.
-  if (const auto channel = env::channel_of(frame);
-      channel == env::Channel::digests || channel == env::Channel::health) {
-    return it->second->send(std::move(frame), /*aside=*/true);
+  if (draws_nothing(frame) || mesh_.faults().carried(self_, to, it->second->link(), frame)) {
+    it->second->send(std::move(frame), lane);
   }
-  if (mesh_.faults().carried(self_, to, it->second->link(), frame)) it->second->send(std::move(frame));
+}
+
+size_t Peers::queued_bytes(ReplicaId peer, env::PeerLane lane) const {
+  return connected(peer) ? ends_.at(peer)->lanes().queued_bytes(lane) : 0;
+}
+
+env::LinkTrouble Peers::trouble(ReplicaId peer) const {
+  env::LinkTrouble trouble{.stalls = stalls_.contains(peer) ? stalls_.at(peer).get(clock_.now()) : 0};
+  if (connected(peer)) {
+    trouble.saturated_bytes_per_second = ends_.at(peer)->lanes().saturated_bytes_per_second();
+  } else {
+    trouble.resolver = names_.trouble_with(host_name(host_of(peer)));
+  }
+  return trouble;
 }
 
 size_t Peers::queued_bytes_most() const {
@@ -101,7 +166,7 @@ void Peers::crash() {
 // The end hears from now on, but what it hears waits behind the news that it is there.
 void Peers::up(const Peers& other, std::shared_ptr<Channel> channel, Channel::Side side) {
   const ReplicaId peer = other.self_;
-  auto end = std::make_shared<End>(*this, peer, other.table_.version, std::move(channel), side);
+  auto end = std::make_shared<End>(*this, other, std::move(channel), side);
   life_->enter([this, peer, end] { install(peer, end); });
 }
 
@@ -147,10 +212,25 @@ void PeerMesh::try_connect(ReplicaId a, ReplicaId b) {
   const ReplicaId high = pair.second;
   if (!attempts_.emplace(low, high).second) return;
   const auto delay = Duration::micros(static_cast<int64_t>(random_.between(kConnectMinUs, kConnectMaxUs)));
-  scheduler_.after(delay, [this, low, high] {
+  scheduler_.after(delay, [this, low, high] { resolve_and_connect(low, high); });
+}
+
+// A working resolver takes no time, so that the other faults of a seed do not depend on it.
+void PeerMesh::resolve_and_connect(ReplicaId low, ReplicaId high) {
+  const auto is_over = std::make_shared<bool>(false);
+  const auto finish = [this, low, high, is_over](bool is_resolved) {
+    if (std::exchange(*is_over, true)) return;
     attempts_.erase({low, high});
-    connect(low, high);
-  });
+    is_resolved ? connect(low, high) : try_connect(low, high);
+  };
+  const auto dialler = started_.find(high);
+  if (dialler == started_.end() || dialler->second->life_->paused()) return finish(true);  // It cannot connect.
+  dialler->second->names_.resolve(host_name(host_of(low)), env::NameCache::IfUnknown::use_remembered,
+                                  [this, finish](const Result<env::NameCache::Hosts>& /*hosts*/) {
+                                    scheduler_.after(Duration{0}, [finish] { finish(true); });
+                                  });
+  if (resolver_delay(high) == Duration{0}) return finish(true);
+  scheduler_.after(kConnectTimeout, [finish] { finish(false); });
 }
 
 void PeerMesh::connect(ReplicaId low, ReplicaId high) {

@@ -1,6 +1,7 @@
 // env::PeerNetwork of one life of a host, and the mesh that joins all of them. Each pair of started replicas is kept
-// connected while links allow and neither process stands still; frames go over one channel (fabric.h), so they keep the
-// contract's order, but for those that a link is told to lose or to lead astray (peer_faults.h).
+// connected while links allow and neither process stands still; frames go over one channel (fabric.h), in the order
+// that the shipped env::PeerLanes gives them, but for those that a link is told to lose or to lead astray
+// (peer_faults.h).
 #pragma once
 
 #include <functional>
@@ -11,6 +12,8 @@
 
 #include "base/checksum.h"
 #include "base/random.h"
+#include "env/link/name_cache.h"
+#include "env/link/stall_count.h"
 #include "env/peers.h"
 #include "sim/world/fabric.h"
 #include "sim/world/life.h"
@@ -41,6 +44,8 @@ class PeerMesh {
   void healed(HostId a, HostId b);
 
   PeerFaults& faults() { return faults_; }
+  void set_resolver_delay(ReplicaId replica, Duration delay) { resolver_delays_[replica] = delay; }
+  Duration resolver_delay(ReplicaId replica) { return resolver_delays_[replica]; }
 
   // Called with each frame that a replica gives to a connection, whatever becomes of it there.
   using Listener = std::function<void(ReplicaId from, ReplicaId to, BytesView frame)>;
@@ -51,6 +56,7 @@ class PeerMesh {
 
  private:
   void deliver_stray(ReplicaId from, ReplicaId to, Bytes frame);
+  void resolve_and_connect(ReplicaId low, ReplicaId high);
   void connect(ReplicaId low, ReplicaId high);
   static bool admit_each_other(const Peers& a, const Peers& b);
 
@@ -62,18 +68,19 @@ class PeerMesh {
   Listener listener_;
   std::map<ReplicaId, Peers*> started_;
   std::set<std::pair<ReplicaId, ReplicaId>> attempts_;
+  std::map<ReplicaId, Duration> resolver_delays_;
 };
 
 class Peers final : public env::PeerNetwork {
  public:
   static constexpr size_t kQueueBytesMax = 128 << 20;
 
-  Peers(PeerMesh& mesh, std::shared_ptr<Life> life)
-      : mesh_(mesh), life_(std::move(life)), self_(static_cast<uint8_t>(life_->host.value)) {}
+  Peers(PeerMesh& mesh, std::shared_ptr<Life> life, const env::Clock& clock, env::Executor& executor);
 
   void set_peers(env::PeerTable table) override;
   void start() override;
-  void send(ReplicaId to, Bytes frame) override;
+  size_t queued_bytes(ReplicaId peer, env::PeerLane lane) const override;
+  env::LinkTrouble trouble(ReplicaId peer) const override;
   bool connected(ReplicaId peer) const override { return ends_.contains(peer); }
   void disconnect(ReplicaId peer) override;
   uint64_t features(ReplicaId /*peer*/) const override { return features_; }
@@ -87,6 +94,7 @@ class Peers final : public env::PeerNetwork {
  private:
   friend class PeerMesh;
   class End;
+  void transmit(ReplicaId to, Bytes frame, env::PeerLane lane) override;
   // As real connections come about (os/peers/peers.h): of each pair the higher one connects, if it knows where the
   // other one is, and is let in if it is known there, or knows newer members.
   bool dials(const Peers& lower) const {
@@ -102,7 +110,10 @@ class Peers final : public env::PeerNetwork {
 
   PeerMesh& mesh_;
   std::shared_ptr<Life> life_;
+  const env::Clock& clock_;
   ReplicaId self_;
+  env::NameCache names_;
+  std::map<ReplicaId, env::StallCount> stalls_;
   env::PeerTable table_;
   bool started_ = false;
   uint64_t features_ = ~uint64_t{0};

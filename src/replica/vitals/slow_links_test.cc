@@ -1,0 +1,121 @@
+// Whole cells on slow links, with slow names, and through short outages. The simulator's profile `links` adds random
+// cases.
+#include "replica/testing/linked_cell.h"
+
+namespace conclave::replica::slow_links_test {
+namespace {
+
+class SlowLinks : public LinkedCell {};
+INSTANTIATE_TEST_SUITE_P(Engines, SlowLinks, kEveryEngine, engine_name);
+
+TEST_P(SlowLinks, LargeWritesCauseNoElectionAndAreSentOnce) {
+  start(4);
+  shape_all(megabits(2));
+  for (const ReplicaId at : {master, follower, ReplicaId(4)}) ASSERT_TRUE(succeeds(at, next_node(1'000'000)));
+  ASSERT_TRUE(cell->converge());
+  EXPECT_TRUE(has_same_master());
+  EXPECT_LT(bytes_to(third), 3'300'000U);
+  EXPECT_LT(cell->world.bytes_sent(follower.value, master.value), 1'300'000U);
+  for (const ReplicaId id : cell->ids) EXPECT_TRUE(cell->at(id).serving());
+}
+
+TEST_P(SlowLinks, ALinkThatSlowsDownUnderLoadCausesNoElection) {
+  start();
+  add_nodes(3, 100'000);
+  shape_all({.bytes_per_second = 250'000, .queue = Duration::seconds(10)});
+  add_nodes(2, 500'000);
+  EXPECT_TRUE(has_same_master());
+}
+
+TEST_P(SlowLinks, SessionsLiveWhileTheLinkIsFull) {
+  start();
+  const SessionId session(77);
+  ASSERT_TRUE(succeeds(follower, open_session(session, 2000)));
+  shape_all(megabits(2));
+  for (int i = 0; i < 3; ++i) cell->at(follower).submit(next_node(1'000'000), [](const Reply& /*reply*/) {});
+  for (int i = 0; i < 30; ++i) {
+    cell->at(follower).touch(session);
+    run_for_ms(500);
+    ASSERT_TRUE(cell->at(follower).serving());
+  }
+  EXPECT_TRUE(cell->at(master).state().session(session));
+}
+
+TEST_P(SlowLinks, AHungMasterIsReplacedAtOnceInSpiteOfItsBacklog) {
+  start();
+  shape_all(megabits(2));
+  for (int i = 0; i < 4; ++i) cell->at(master).submit(next_node(1'000'000), [](const Reply& /*reply*/) {});
+  run_for_ms(2000);
+  cell->world.host(master).pause();
+  run_for_ms(700);
+  EXPECT_TRUE(cell->at(follower).status().standing == Standing::master ||
+              cell->at(third).status().standing == Standing::master);
+}
+
+// Under Multi-Paxos, the entries travel in a promise, or the new master has to learn them.
+TEST_P(SlowLinks, AnElectionSucceedsThatMustMoveLargeEntries) {
+  for (const bool is_committed : {false, true}) {
+    for (const int64_t pause_ms : {0, 40, 90}) {
+      start();
+      cell->world.cut(master.value, follower.value);
+      if (!is_committed) cell->world.cut(third.value, master.value);
+      for (int i = 0; i < 2; ++i) cell->at(master).submit(next_node(1'000'000), [](const Reply& /*reply*/) {});
+      run_for_ms(20 + pause_ms);
+      shape(follower, megabits(2));
+      cell->world.host(master).crash(sim::Crash::power_cut);
+      ASSERT_TRUE(succeeds(follower, next_node(10))) << is_committed << " " << pause_ms;
+      EXPECT_LT(cell->world.bytes_sent(third.value, follower.value), 4'500'000U);
+    }
+  }
+}
+
+TEST_P(SlowLinks, ReplicasReconnectThroughASlowResolver) {
+  start();
+  for (const ReplicaId id : cell->ids) cell->world.set_resolver_delay(id, Duration::seconds(5));
+  cell->world.reset_connections(master.value, follower.value);
+  run_for_ms(200);
+  EXPECT_TRUE(cell->process(master).world.peers.connected(follower));
+  for (const ReplicaId id : cell->ids) {
+    cell->world.host(id).crash();
+    cell->world.host(id).restart();
+  }
+  run_for_ms(3000);
+  EXPECT_EQ(cell->at(3).status().peers.front().trouble.resolver, "resolve host-1: no answer for 2 s");
+  EXPECT_TRUE(within(4, [this] { return cell->master().has_value(); }));
+}
+
+TEST_P(SlowLinks, AReplicaDoesNotCountItsOwnPause) {
+  start();
+  const SessionId session(77);
+  ASSERT_TRUE(succeeds(follower, open_session(session, 40'000)));
+  cell->at(follower).touch(session);
+  cell->world.host(follower).pause();
+  run_for_ms(2300);
+  cell->world.host(follower).resume();
+  EXPECT_FALSE(cell->world.run_until([this] { return !cell->at(follower).serving(); }, Duration::seconds(3)));
+}
+
+TEST_P(SlowLinks, EachRequestWaitsForAMasterAsLongAsItsPatience) {
+  start();
+  cell->world.isolate(follower.value);
+  std::map<int64_t, state::Code> outcomes;
+  for (const int64_t seconds : {0, 13, 4, 12}) {
+    cell->at(follower).submit_patiently(
+        next_node(10), Duration::seconds(seconds),
+        [&outcomes, seconds](const Reply& reply) { outcomes[seconds] = reply.outcome.code; });
+  }
+  using Outcomes = decltype(outcomes);
+  using enum state::Code;
+  run_for_ms(3000);
+  EXPECT_FALSE(cell->at(follower).serving());
+  EXPECT_EQ(outcomes, (Outcomes{{0, connection_loss}}));
+  run_for_ms(3000);
+  EXPECT_GT(cell->at(follower).waiting_for_master(), Duration::seconds(5));
+  cell->world.heal_all();
+  run_for_ms(1000);
+  EXPECT_FALSE(cell->at(follower).waiting_for_master());
+  EXPECT_EQ(outcomes, (Outcomes{{0, connection_loss}, {4, connection_loss}, {12, ok}, {13, ok}}));
+}
+
+}  // namespace
+}  // namespace conclave::replica::slow_links_test
