@@ -24,7 +24,7 @@ NEEDS = {
     "kerberos": f"KERBEROS {ZOOKEEPER} krb5kdc kadmin.local kinit kerberos.py",
     "pages": f"root KERBEROS SWARM {GATEWAY} {ZOOKEEPER} ip curl jq dig etcdctl kadmin.local stunnel4",
     "doctor": "root ip cc",
-    "delay_line": "root ip nft cc /dev/net/tun",
+    **dict.fromkeys(("delay_line", "slow_links"), "root ip nft cc /dev/net/tun"),
     "compare": "grpc.py",
     "etcd_import": "etcd",
     "etcd_regression": "grpc.py",

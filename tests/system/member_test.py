@@ -223,6 +223,15 @@ def refusals(cell, c):
     expect(json.loads(before)["version"] == json.loads(after)["version"], f"something changed: {before}{after}")
 
 
+def dead_voter(cell, c):
+    dead, healthy = cell.followers()
+    cell.kill(dead)
+    c.servers = cell.hosts(cell.master())
+    code, _, errors = c.run("remove", healthy)
+    expect(code == 1 and (f"voter {dead} is down" in errors or cell.name != "conclave"), f"{code} {errors}")
+    c.good("remove", dead)
+
+
 def disabled(cell, c):
     """reconfigEnabled=false is named, with what to set."""
     c.refused("set cell.reconfig = true \\(zoo.cfg: reconfigEnabled=true\\) on every replica", "remove", 3)
@@ -373,7 +382,8 @@ def local_sessions(cell, c):
 
 CASES = {"shown": shown, "refusals": refusals, "disabled": disabled, "add_and_remove": add_and_remove, "observer": observer,
          "replaced": replaced, "lost_disk": lost_disk, "meanwhile": meanwhile, "lost_answer": lost_answer,
-         "late_answer": late_answer, "leader_leaves": leader_leaves, "shell": shell, "local_sessions": local_sessions}
+         "late_answer": late_answer, "leader_leaves": leader_leaves, "shell": shell, "local_sessions": local_sessions,
+         "dead_voter": dead_voter}
 SETTINGS = {"disabled": {"reconfigEnabled": "false"}, "local_sessions": {"localSessionsEnabled": "true"}}
 
 
