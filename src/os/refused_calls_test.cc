@@ -181,19 +181,20 @@ TEST_F(RefusedCalls, ALookUpWithoutAThreadFailsAndTheNextOneMayNot) {
           return Result<std::vector<SocketAddress>>(resolve_literal({.host = "127.0.0.1", .port = address.port}));
         }));
     std::string outcome;
-    const auto look_up = [&] {
+    const auto look_up = [&](const char* name) {
       outcome.clear();
-      network.resolve({.host = "replica.example", .port = 1}, kHangTimeout,
+      network.resolve({.host = name, .port = 1}, kHangTimeout,
                       [&](auto found) { outcome = found ? found->front().host : found.error().message; });
       EXPECT_EQ(outcome, "") << "never from inside the call";
       EXPECT_TRUE(run_until(loop, [&] { return !outcome.empty(); }));
       return outcome;
     };
-    EXPECT_EQ(look_up(), "127.0.0.1");
+    EXPECT_EQ(look_up("known.example"), "127.0.0.1");
     refuse_calls({{SYS_clone, EAGAIN}, {SYS_clone3, EAGAIN}});
     for (size_t i = 0; i <= Resolver::kThreadsMax; ++i) {
-      EXPECT_TRUE(look_up().starts_with("resolve replica.example: cannot start a thread: ")) << outcome;
+      EXPECT_TRUE(look_up("new.example").starts_with("resolve new.example: cannot start a thread: ")) << outcome;
     }
+    EXPECT_EQ(look_up("known.example"), "127.0.0.1");
     EXPECT_EQ(network.lookups_waiting(), 0u);
   });
 }

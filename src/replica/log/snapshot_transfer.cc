@@ -19,6 +19,7 @@ constexpr Duration kDownloadTimeout = Duration::seconds(3);
 // The data that arrives may belong to other messages. A whole chunk arrives within this time on any usable link.
 constexpr Duration kChunkTimeout = Duration::seconds(60);
 constexpr uint64_t kRangesAheadMin = 2;
+constexpr uint64_t kRangeBytesMin = 8 << 10;
 }  // namespace
 
 // Destroying it cancels the calls of its `receiver`.
@@ -129,7 +130,8 @@ void SnapshotTransfer::pull() {
     in.pulled = std::min(in.size, in.pulled + wire::peer::kSnapshotChunkBytesMax);
     return;
   }
-  const uint64_t range = std::clamp<uint64_t>(options_.snapshot_slice_bytes / 2, 1, wire::peer::kSnapshotChunkBytesMax);
+  const uint64_t range =
+      std::clamp<uint64_t>(options_.snapshot_slice_bytes / 2, kRangeBytesMin, wire::peer::kSnapshotChunkBytesMax);
   const uint64_t recent = std::min(2 * std::max(in.this_second, in.last_second), options_.log_bytes_in_memory / 2);
   const uint64_t ahead = CONCLAVE_PLANT(one_chunk_per_round_trip) ? range : std::max(recent, kRangesAheadMin * range);
   while (in.pulled < in.size && in.pulled + range <= in.receiver->have() + ahead) {

@@ -8,6 +8,7 @@
 #include "base/codec/text.h"
 #include "base/log.h"
 #include "base/printing/printable.h"
+#include "replica/vitals/report.h"
 #include "state/keys/keyspace.h"
 
 namespace conclave::server {
@@ -37,6 +38,7 @@ void BackupPart::schedule(Duration delay) {
 bool BackupPart::is_due() const {
   const replica::Replica& replica = replica_.replica();
   if (!replica.serving() || replica.healing() || replica.state().cell_secret().empty()) return false;
+  if (replica::report_of(replica).has_failed()) return false;  // Its files may be far behind its state.
   return world_.env().clock.now() >= due_at_ || (archive_problem_.empty() && replica.status().snapshot != snapshot_);
 }
 

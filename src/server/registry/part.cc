@@ -10,6 +10,7 @@
 #include "base/codec/text.h"
 #include "base/log.h"
 #include "base/server_number.h"
+#include "replica/vitals/report.h"
 #include "server/registry/answers.h"
 #include "server/registry/files.h"
 #include "settings/server_line.h"
@@ -154,7 +155,12 @@ void RegistryPart::look() {
 
 void RegistryPart::announce() {
   registry::Service service{.name = {}, .port = 0, .tags = {}, .passing = replica_.replica().serving(), .reason = {}};
-  if (!service.passing) service.reason = "the replica is not serving";
+  if (!service.passing) {
+    service.reason = "the replica is not serving";
+  } else if (replica::report_of(replica_.replica()).has_failed()) {
+    service.passing = false;
+    service.reason = "the replica makes no progress";
+  }
   if (registry::check_tag(shown_.cell)) service.tags = {shown_.cell};
   for (const auto& [name, port] : shown_.services) {
     service.name = name;

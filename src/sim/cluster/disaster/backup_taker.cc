@@ -42,7 +42,8 @@ void BackupTaker::begin() {
 void BackupTaker::watch(Instant until) {
   for (auto& [id, source] : sources_) {
     Host& host = cell_.world().host(id);
-    const bool writes = host.running() && host.lives() == source.life && !host.paused() && !host.disk().stalled();
+    const bool writes = host.running() && host.lives() == source.life && !host.paused() && !host.disk().stalled() &&
+                        host.disk().free_bytes() > 0;
     if (!writes) source.applied = Zxid();
   }
   if (cell_.world().now() >= until) return save();
