@@ -23,6 +23,7 @@ void Signs::on_mastership_changed() {
   mastership_changed_at_ = world_.clock.now();
   received_.clear();
   confirming_.clear();
+  held_.clear();
 }
 
 void Signs::report(ReplicaId master) {
@@ -41,6 +42,7 @@ void Signs::flush(ReplicaId master) {
     last_early_report_ = unheard_.next_number();
     report(master);
   }
+  if (!held_.empty()) release_held();
   if (received_.empty() || !confirming_.empty()) return;
   confirming_.swap(received_);
   driver_.feed(consensus::ReadBarrier{++token_});
@@ -48,19 +50,40 @@ void Signs::flush(ReplicaId master) {
 
 void Signs::take(ReplicaId from, const wire::peer::Touches& touches) {
   if (!deadlines_.running()) return;
-  for (const SessionId session : touches.sessions) deadlines_.touch(from, session);
-  received_[from] = touches.number;
+  bool is_outdated = false;
+  for (const SessionId session : touches.sessions) {
+    if (!deadlines_.touch(from, session) && !deadlines_.was_closed_at(from, session)) is_outdated = true;
+  }
+  const bool must_wait = is_outdated && from != self_;
+  received_[from] = {.number = touches.number, .needs = must_wait ? driver_.status().last : Index()};
 }
 
 void Signs::on_read_granted(uint64_t token) {
   if (token != token_) return;
-  for (const auto& [from, number] : std::exchange(confirming_, {})) {
-    if (from == self_) {
-      on_acknowledged(number);
+  for (const auto& [from, report] : std::exchange(confirming_, {})) {
+    if (report.needs == Index()) {
+      acknowledge(from, report.number);
     } else {
-      world_.peers.send(from, encode(wire::peer::TouchesHeard{.number = number}), env::PeerLane::urgent);
+      held_.try_emplace(from, report);  // Later reports repeat the session, and would postpone this one for ever.
     }
   }
+  if (!held_.empty()) release_held();
+}
+
+void Signs::release_held() {
+  const consensus::EngineStatus engine = driver_.status();
+  std::erase_if(held_, [&](const auto& held) {
+    const auto peer = std::ranges::find(engine.peers, held.first, &consensus::EngineStatus::Peer::id);
+    if (peer == engine.peers.end()) return true;  // It is no member.
+    if (peer->match < held.second.needs) return false;
+    acknowledge(held.first, held.second.number);
+    return true;
+  });
+}
+
+void Signs::acknowledge(ReplicaId to, uint64_t number) {
+  if (to == self_) return on_acknowledged(number);
+  world_.peers.send(to, encode(wire::peer::TouchesHeard{.number = number}), env::PeerLane::urgent);
 }
 
 // The next reports repeat these heartbeats.

@@ -3,6 +3,9 @@
 //
 // The master acknowledges a report only after a read barrier. A deposed master therefore acknowledges nothing, and any
 // successor starts its session timers later than the heartbeats that were acknowledged.
+//
+// An acknowledgement overtakes log entries. So if a report names a session that has expired or moved, the master holds
+// the acknowledgement back until that replica has the entries which say so.
 #pragma once
 
 #include <cstdint>
@@ -53,12 +56,18 @@ class Signs final : public env::PeerReceiver {
   size_t size() const { return unheard_.size(); }
 
  private:
-  using Reports = std::map<ReplicaId, uint64_t>;  // the number of the latest report of each replica
+  struct Report {
+    uint64_t number = 0;
+    Index needs = {};  // Its sender must have the log up to here.
+  };
+  using Reports = std::map<ReplicaId, Report>;
 
   // env::PeerReceiver
   void on_peer_frame(ReplicaId from, BytesView frame) override;
 
   void take(ReplicaId from, const wire::peer::Touches& touches);
+  void acknowledge(ReplicaId to, uint64_t number);
+  void release_held();
   void on_acknowledged(uint64_t number);
 
   env::World& world_;
@@ -72,8 +81,8 @@ class Signs final : public env::PeerReceiver {
   uint64_t last_early_report_ = 0;
   bool is_urgent_ = false;
   Instant mastership_changed_at_{INT64_MIN};
-  // At the master, these reports wait for the next read barrier and for the one in flight.
-  Reports received_, confirming_;
+  // At the master, these reports wait for the next read barrier, for the one in flight, and for their sender's log.
+  Reports received_, confirming_, held_;
   uint64_t token_ = uint64_t{1} << 63;  // the proposer's tokens count from 1
 };
 

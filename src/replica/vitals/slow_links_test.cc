@@ -41,6 +41,65 @@ TEST_P(SlowLinks, SessionsLiveWhileTheLinkIsFull) {
   EXPECT_TRUE(cell->at(master).state().session(session));
 }
 
+struct Confirmations final : ReplicaObserver {
+  void on_applied(const state::Applied& /*applied*/) override {}
+  void on_state_replaced() override {}
+  void on_serving_changed(bool /*serving*/) override {}
+  void on_touches_confirmed(uint64_t batch) override { last = batch; }
+  uint64_t last = 0;
+};
+
+TEST_P(SlowLinks, AnExpiredSessionIsNotConfirmedToAReplicaThatLags) {
+  for (const bool is_closed : {false, true}) {
+    Confirmations confirmed;
+    start();
+    cell->at(follower).add_observer(&confirmed);
+    const SessionId session(77);
+    ASSERT_TRUE(succeeds(follower, open_session(session, 2000)));
+    shape(follower, megabits(2));
+    add_nodes(2, 1'000'000);
+    if (is_closed) {
+      cell->at(follower).submit({.session = session, .body = state::CloseSessionRequest{}}, [](const Reply&) {});
+    }
+    run_for_ms(3000);
+    ASSERT_FALSE(cell->at(master).state().session(session));
+    const uint64_t batch = cell->at(follower).touch(session);
+    run_for_ms(1000);
+    ASSERT_TRUE(cell->at(follower).state().session(session));
+    EXPECT_EQ(confirmed.last >= batch, is_closed);
+    for (int i = 0; i < 700; ++i, run_for_ms(10)) cell->at(master).submit(next_node(10), [](const Reply&) {});
+    EXPECT_GE(confirmed.last, batch);
+    cell->at(follower).remove_observer(&confirmed);
+  }
+}
+
+TEST_P(SlowLinks, AReplicaThatFallsFarBehindStopsServingUntilItHasCaughtUp) {
+  start();
+  shape(follower, megabits(2));
+  add_nodes(6, 1'000'000);
+  EXPECT_FALSE(within(9, [this] { return !cell->at(follower).serving(); }));
+  EXPECT_TRUE(within(7, [this] { return !cell->at(follower).serving(); }));
+  EXPECT_TRUE(within(20, [this] { return cell->at(follower).serving(); }));
+  EXPECT_EQ(cell->at(follower).status().applied, cell->at(master).status().applied);
+}
+
+TEST_P(SlowLinks, OnlyTimeoutsWithoutProgressCountAsStalls) {
+  start();
+  const auto stalls = [this] { return cell->process(master).world.peers.trouble(follower).stalls; };
+  for (int i = 0; i < 2; ++i) {
+    cell->world.isolate(follower.value);
+    add_nodes(1, 20'000);
+    run_for_ms(7000);
+    EXPECT_EQ(stalls(), 1U);
+    cell->world.heal_all();
+    ASSERT_TRUE(cell->converge());
+  }
+  EXPECT_EQ(stalls(), 0U);
+  shape(follower, {.packet_bytes_max = 1400});
+  add_nodes(1, 20'000);
+  EXPECT_TRUE(within(12, [&] { return stalls() == 2; }));
+}
+
 TEST_P(SlowLinks, AHungMasterIsReplacedAtOnceInSpiteOfItsBacklog) {
   start();
   shape_all(megabits(2));
@@ -63,7 +122,8 @@ TEST_P(SlowLinks, AnElectionSucceedsThatMustMoveLargeEntries) {
       run_for_ms(20 + pause_ms);
       shape(follower, megabits(2));
       cell->world.host(master).crash(sim::Crash::power_cut);
-      ASSERT_TRUE(succeeds(follower, next_node(10))) << is_committed << " " << pause_ms;
+      const auto works = [this] { return succeeds(follower, next_node(10)); };
+      ASSERT_TRUE(works() || works()) << is_committed << " " << pause_ms;  // Its data may become stale meanwhile.
       EXPECT_LT(cell->world.bytes_sent(third.value, follower.value), 4'500'000U);
     }
   }
