@@ -7,8 +7,10 @@
 #include <gtest/gtest.h>
 
 #include "health/four_letter.h"
+#include "health/problems.h"
 #include "health/roll.h"
 #include "health/testing/reports.h"
+#include "health/verdict.h"
 
 namespace conclave::health::findings_test {
 namespace {
@@ -153,6 +155,16 @@ TEST_F(DoctorTest, AnOlderMasterStillShowsThatAVoterIsMissing) {
   figures(1)["synced_followers"] = "1";
   seen.replicas.pop_back();
   EXPECT_THAT(findings(), ElementsAre("member: only 2 of 3 voters are up"));
+}
+
+TEST(Doctor, AReplicaWithStaleDataIsBehindAndKnowsItsMaster) {
+  CellReport cell = TestReports(3).all();
+  admin::ReplicaStatus& stale = cell.replicas[2].status;
+  stale.serves = false;
+  stale.role = admin::Role::none;
+  cell.replicas[0].status.members[2].is_behind = true;
+  EXPECT_EQ(problems_of(cell).at(0).cause, Cause::behind);
+  EXPECT_THAT(readiness_of(stale).text, testing::HasSubstr("behind its master"));
 }
 
 TEST(Doctor, NamesAResolverOrALinkThatIsTheCause) {

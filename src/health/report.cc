@@ -26,6 +26,7 @@ std::string ReplicaReport::problem() const {
                        status.integrity.reason, status.integrity.healing_waits_for);
   }
   if (status.has_failed()) return fmt::format("not serving because it {}", failure_text(status.progress()->ailment));
+  if (status.master && !status.waiting) return "it is behind its master, or the master does not hear it";
   return "reachable, knows no master" + (status.waiting ? ": " + status.waiting.text : "");
 }
 

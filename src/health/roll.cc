@@ -35,8 +35,8 @@ std::optional<Cause> failure_of(const Seat& seat, const std::vector<Seat>& roll,
     const auto is_cut_master = [&](const Seat& other) { return other.member->id == lister.id && is_cut(other, seat); };
     return std::ranges::any_of(roll, is_cut_master) ? Cause::link_down : Cause::unreachable;
   }
-  if (seat.report != nullptr && !seat.report->works()) return Cause::not_serving;
-  return member.is_behind ? std::optional(Cause::behind) : std::nullopt;
+  if (member.is_behind) return Cause::behind;
+  return seat.report != nullptr && !seat.report->works() ? std::optional(Cause::not_serving) : std::nullopt;
 }
 
 }  // namespace

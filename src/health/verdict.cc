@@ -116,7 +116,10 @@ Readiness readiness_of(const admin::ReplicaStatus& status) {
   if (status.integrity.state == admin::State::healing)
     return not_ready("replica state is corrupt: " + status.integrity.reason);
   if (status.waiting) return not_ready(status.waiting.text);
-  if (!report.works() || status.role == admin::Role::read_only) return not_ready("no master is known");
+  if (!report.works() || status.role == admin::Role::read_only) {
+    return not_ready(status.master ? "this replica is behind its master, or the master does not hear it"
+                                   : "no master is known");
+  }
   if (is_cell_stuck(status)) return not_ready("no quorum of the voters makes progress");
   if (report.is_witness()) return {true, "ready: a witness"};
   // A rolling upgrade has to stop at a replica that starts with too little memory. But a cell whose memory or disks

@@ -62,7 +62,8 @@ void Replica::mind_ranks() {
   }
   if (options_.rank == 0 || role_.role != consensus::Role::follower || role_.master == ReplicaId()) return;
   const bool serves_as_much = options_.serves_locks() || !progress_.peers().serves_locks(role_.master);
-  if (is_fit() && serves_as_much && (world_.peers.features(role_.master) & env::kHearsRanks) != 0) {
+  if (is_fit() && serves_as_much && progress_.peers().hears_all_voters_of(role_.master) &&
+      (world_.peers.features(role_.master) & env::kHearsRanks) != 0) {
     world_.peers.send(role_.master, encode(wire::peer::Rank{static_cast<uint32_t>(options_.rank)}),
                       env::PeerLane::urgent);
   }

@@ -59,7 +59,7 @@ void Serving::review() {
     return change(false, "this replica is not a member of the cell");
   }
   left_at_.reset();
-  if (is_withdrawn_) return change(false, "this replica makes no progress, so its clients must use another one");
+  if (is_withdrawn_) return change(false, "this replica's data is stale, so its clients must use another one");
   const auto unheard_since = signs_.unheard_since();
   const bool heard = !unheard_since || !is_long_ago(*unheard_since);
   if (has_master_ && heard) {

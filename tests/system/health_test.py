@@ -121,7 +121,7 @@ def hung_disk():
         hang = cell.replicas[sick].directory / "hang"
         hang.touch()
         all_name(cell, (sick, "disk_stalled"), tolerated=0)
-        wait_for(lambda: cell.mode(sick) is None, DEADLINE_S, "it drops its clients")
+        wait_for(lambda: cell.mode(sick) == "follower", DEADLINE_S, "it hands over, and serves its current data")
         expect(page(cell, sick).refused("/ready") == 503, "it is still ready")
         can_stop(cell, sick % 3 + 1, False)
         can_stop(cell, sick, True)

@@ -22,7 +22,9 @@ void Fitness::sample(const Symptoms& symptoms, Duration elapsed) {
   const auto count = [elapsed](Duration* time, bool holds) { *time = holds ? *time + elapsed : Duration{0}; };
   applying_.sample(symptoms.has_work_to_apply, symptoms.applied.value + symptoms.blocking_snapshot.value_or(0),
                    elapsed);
+  if (symptoms.applied >= next_to_apply_ && behind_for_ < lag_max_ / 2) is_stale_ = false;
   count(&behind_for_, symptoms.applied < next_to_apply_);
+  is_stale_ = is_stale_ || behind_for_ >= lag_max_;
   if (symptoms.applied >= next_to_apply_) next_to_apply_ = symptoms.cell_committed;
   count(&full_for_, symptoms.is_disk_full);
   const std::optional<Duration> others = symptoms.sync_time_of_others;

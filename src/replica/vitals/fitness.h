@@ -8,6 +8,7 @@
 //   V3  A replica that has given way returns after 3 T without a symptom, and serves only when it has caught up.
 //   V4  A failed replica keeps its clients for as long as its data is current, that is, while it has applied what was
 //       committed T ago. Some programs restart when they lose their connection, and that would gain them nothing.
+//   V5  Any replica drops its clients when its data is older than the lag limit, and serves again below half of that.
 #pragma once
 
 #include <optional>
@@ -35,7 +36,7 @@ struct Symptoms {
 
 class Fitness {
  public:
-  explicit Fitness(Duration timeout) : timeout_(timeout) {}
+  Fitness(Duration timeout, Duration lag_max) : timeout_(timeout), lag_max_(lag_max) {}
 
   void sample(const Symptoms& symptoms, Duration elapsed);
 
@@ -44,12 +45,13 @@ class Fitness {
   bool gives_way() const { return ailment_ != Ailment::none && others_healthy_for_ >= timeout_; }
   bool has_failed() const { return is_withdrawn_ || is_stuck_ || gives_way(); }
   // It must serve no clients.
-  bool is_withdrawn() const { return is_withdrawn_; }
+  bool is_withdrawn() const { return is_withdrawn_ || is_stale_; }
 
  private:
   Ailment diagnose(const Symptoms& symptoms) const;
 
   const Duration timeout_;
+  const Duration lag_max_;
   Stall applying_;
   Duration full_for_{0}, others_healthy_for_{0}, calm_for_{0};
   Index next_to_apply_;  // The replica has known for `behind_for_` that this much is committed.
@@ -57,6 +59,7 @@ class Fitness {
   Ailment ailment_ = Ailment::none;
   bool is_stuck_ = false;
   bool is_withdrawn_ = false;
+  bool is_stale_ = false;
   Index goal_;  // This much was committed when the ailment ended.
 };
 

@@ -112,6 +112,11 @@ bool PeerVitals::could_lead(ReplicaId peer) const {
   return vitals->may_lead && quorum_.reached(helpers);
 }
 
+bool PeerVitals::hears_all_voters_of(ReplicaId peer) const {
+  const auto is_missed = [this](ReplicaId id) { return roster_.current().is_voter(id) && !hears(id); };
+  return of(peer) == nullptr || std::ranges::none_of(of(peer)->hears, is_missed);
+}
+
 uint64_t PeerVitals::state_bytes_max_of_quorum() const {
   if (quorum_.voters().empty()) return own_.state_bytes_max;
   const auto of_voter = [this](ReplicaId id) -> std::optional<uint64_t> {

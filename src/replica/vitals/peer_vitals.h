@@ -31,6 +31,8 @@ class PeerVitals final : public env::PeerReceiver {
   Duration longest_sync_time_of_unfailed_peers() const;
   // Returns whether the peer is fit to be the master, and hears a quorum of healthy voters.
   bool could_lead(ReplicaId peer) const;
+  // Returns whether this replica hears every voter that the peer hears.
+  bool hears_all_voters_of(ReplicaId peer) const;
   bool serves_locks(ReplicaId id) const { return of(id) == nullptr || of(id)->serves_locks; }
 
   // Returns the largest state that the disks of a quorum can hold. One small disk must not stop the cell.

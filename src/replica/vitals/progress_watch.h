@@ -24,9 +24,10 @@ class ProgressWatch {
         keeper_(keeper),
         disk_(world, options, service, driver.journal(), keeper),
         peers_(world, options, roster),
-        fitness_(std::max(
-            options.stall_timeout > Duration{0} ? options.stall_timeout : options.consensus.election_timeout_min * 5,
-            Duration::seconds(1))),
+        fitness_(std::max(options.stall_timeout > Duration{0} ? options.stall_timeout
+                                                              : options.consensus.election_timeout_min * 5,
+                          Duration::seconds(1)),
+                 std::max(options.serving_grace, kLagMax)),
         sampled_at_(world.clock.now()) {}
 
   env::PeerReceiver* receiver() { return &peers_; }
@@ -50,6 +51,7 @@ class ProgressWatch {
 
  private:
   static constexpr Duration kInterval = Duration::millis(50);
+  static constexpr Duration kLagMax = Duration::seconds(10);  // as ZooKeeper's usual syncLimit
 
   void move_goal(const consensus::EngineStatus& engine);
   void log_change(Ailment before) const;

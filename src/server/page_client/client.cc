@@ -83,7 +83,7 @@ std::optional<HttpAnswer> PageClient::refuse_idle() const {
   const replica::Status status = replica_.status();
   if (status.witness)
     return refusal(503, "this replica is a witness and stores no data tree: open the console of another replica");
-  const std::string why = status.is_withdrawn ? "it makes no progress; run conclave doctor" : status.waits_for;
+  const std::string why = status.is_withdrawn ? "its data is stale; run conclave doctor" : status.waits_for;
   return refusal(503, "this replica is not serving clients: " + (why.empty() ? "no master is known" : why));
 }
 

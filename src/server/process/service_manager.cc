@@ -23,7 +23,7 @@ std::string standing_line(const replica::Status& status, bool serving) {
                        status.peers.size());
   }
   if (status.digests.verdict == replica::DigestStatus::Verdict::healing) return "not serving: replica state is corrupt";
-  if (status.is_withdrawn) return "not serving: this replica makes no progress; run conclave doctor";
+  if (status.is_withdrawn) return "not serving: this replica's data is stale; run conclave doctor";
   if (!serving) return "not serving: " + (status.waits_for.empty() ? "no master is known" : status.waits_for);
   const std::string cell = fmt::format("in a {}-replica cell", status.peers.size());
   switch (status.standing) {
