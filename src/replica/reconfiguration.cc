@@ -199,23 +199,25 @@ bool Reconfiguration::keeps_quorum(const consensus::Membership& next, Instant no
   for (const ReplicaId id : remaining) {
     const MemberView view = view_of_(id);
     RemainingVoter& voter = voters.emplace_back(RemainingVoter{.id = id, .is_certain = true});
+    voter.could_lead = !next.is_witness(id);
     if (!members_.current().is_voter(id)) continue;
     voter.can_vote = view.can_vote;
     const auto peer = std::ranges::find(engine.peers, id, &consensus::EngineStatus::Peer::id);
     if (peer == engine.peers.end()) continue;  // This is the master.
-    voter = {.id = id,
-             .is_connected = view.is_connected,
-             .can_vote = view.can_vote && !peer->abstains,
-             .since_heard = peer->since_heard,
-             .match = peer->match};
+    voter.is_certain = false;
+    voter.is_connected = view.is_connected;
+    voter.can_vote = view.can_vote && !peer->abstains;
+    voter.since_heard = peer->since_heard;
+    voter.match = peer->match;
+    voter.hears = view.hears;
   }
   const QuorumCheck::Verdict verdict = quorum_check_.judge(voters, engine.committed, now);
   if (!verdict.is_refused) return verdict.may_proceed;
   CONCLAVE_PROBE("replica.change-would-lose-quorum");
-  give_up(
-      fmt::format("the remaining voters would have no quorum, because {}: bring that voter back, or remove it first",
-                  verdict.obstacles),
-      Code::new_config_no_quorum);
+  give_up(fmt::format(
+              "the remaining voters would have no quorum, because {}: repair that, or remove the failed voter first",
+              verdict.obstacles),
+          Code::new_config_no_quorum);
   return false;
 }
 

@@ -24,6 +24,7 @@ struct MemberView {
   bool is_connected = false;
   bool can_vote = true;  // It has not reported a failure, or a loss of data.
   Duration stalled_for{0};
+  std::optional<std::vector<ReplicaId>> hears = {};  // An earlier release does not report it.
 };
 
 class Reconfiguration {

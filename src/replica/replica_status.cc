@@ -92,7 +92,8 @@ MemberView Replica::view_of(ReplicaId member) const {
   const Vitals* const vitals = progress_.peers().of(member);
   return {.is_connected = world_.peers.connected(member),
           .can_vote = vitals == nullptr || (vitals->may_vote && !vitals->has_failed),
-          .stalled_for = laggards_.stalled_for(member)};
+          .stalled_for = laggards_.stalled_for(member),
+          .hears = vitals == nullptr ? std::nullopt : std::optional(vitals->hears)};
 }
 
 PeerStatus Replica::status_of(const consensus::Member& member, const consensus::EngineStatus& engine) const {

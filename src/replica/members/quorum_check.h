@@ -2,12 +2,14 @@
 //
 // A voter works if it is connected, may vote and has not failed. The change may proceed when a majority of such voters
 // has, within one timeout, both answered the master and synced all that was committed when that round began. A new
-// voter counts as working, because the engine admits it only when it has caught up.
+// voter counts as working, because the engine admits it only when it has caught up. One of the voters must
+// also be able to lead that majority, which matters if the master is not among them.
 #pragma once
 
 #include <optional>
 #include <span>
 #include <string>
+#include <vector>
 
 #include "base/ids.h"
 #include "base/time.h"
@@ -21,6 +23,8 @@ struct RemainingVoter {
   bool can_vote = true;
   Duration since_heard{-1};  // negative: never
   Index match = {};
+  bool could_lead = true;
+  std::optional<std::vector<ReplicaId>> hears = {};  // If this is unknown, it is assumed to hear all.
 };
 
 class QuorumCheck {

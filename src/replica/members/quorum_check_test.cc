@@ -34,6 +34,17 @@ TEST_P(WorkingQuorum, OnlyTheDeadVoterCanBeRemoved) {
   EXPECT_TRUE(succeeds(master, next_node(1)));
 }
 
+TEST_P(WorkingQuorum, TheMasterStaysIfTheOthersCannotReachEachOther) {
+  start();
+  cell->world.cut(follower.value, third.value);
+  run_for_ms(3000);
+  EXPECT_EQ(change({.leaving = {master}}, follower), Code::new_config_no_quorum);
+  EXPECT_THAT(refusal(), HasSubstr("reaches a majority"));
+  cell->world.heal_all();
+  run_for_ms(1000);
+  EXPECT_EQ(change({.leaving = {master}}, follower), Code::ok);
+}
+
 TEST_P(WorkingQuorum, AVoterThatHasJustHungDoesNotCount) {
   start();
   cell->world.host(follower).pause();
