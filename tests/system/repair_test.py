@@ -91,8 +91,9 @@ def machines_destroyed():
             expect(times[-1] > REPLACE_AFTER_S, f"replica {destroyed} was replaced after {times[-1]:.1f} s")
         found = json.loads(client.type("touch stop; wait $writer; cat written", hang_guard(DEADLINE_S)))
         expect(found["written"] > 100 and found["lost"] == 0, str(found))
-        reasons = (f"replaces replica 3 with spare 6 in the same zone, because replica 3 has not answered for "
-                   f"{REPLACE_AFTER_S} s", "Replica 5 is now a voter, and replica 2 is a spare", "spares: 2, 3")
+        reasons = ("replaces replica 3 with spare 6 in the same zone, because replica 3 has not answered, or made "
+                   f"no progress, for {REPLACE_AFTER_S} s",
+                   "Replica 5 is now a voter, and replica 2 is a spare", "spares: 2, 3")
 
         def explains():
             why = client.type("conclave why repair")

@@ -1,4 +1,6 @@
 // What it costs a replica to catch up over a slow or distant link.
+#include <fmt/format.h>
+
 #include "replica/testing/linked_cell.h"
 
 namespace conclave::replica::catch_up_test {
@@ -163,6 +165,21 @@ TEST_P(CatchUp, TheJournalForAPeerNeverStopsTheWrites) {
     run_for_ms(10);
   }
   EXPECT_TRUE(has_same_master());
+}
+
+TEST_P(CatchUp, ACorruptSnapshotIsWrittenAgain) {
+  start(3, snapshot_often);
+  leave(follower);
+  add_nodes(100, 30'000);
+  run_for_ms(2000);
+  sim::Disk& disk = cell->world.host(master).disk();
+  const std::string index = fmt::format("{:016x}", cell->at(master).status().snapshot.value);
+  for (const auto& file : disk.files()) {
+    if (file.name.starts_with("snapshots/snapshot-" + index)) disk.corrupt(file.name, 1'000'000, 1);
+  }
+  come_back(follower, {});
+  EXPECT_TRUE(catches_up_within(follower, 6));
+  EXPECT_GT(bytes_sent(follower), 5'500'000U);
 }
 
 TEST_P(CatchUp, AnEarlierReleaseGetsAndSendsSnapshotsAsBefore) {

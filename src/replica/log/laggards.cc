@@ -34,6 +34,9 @@ void Laggards::on_tick() {
   for (const consensus::EngineStatus::Peer& follower : engine.peers) {
     Peer& peer = at(follower.id);
     if (follower.match > std::exchange(peer.has, follower.match) || peer.has >= engine.committed) peer.moved = now;
+    // One large entry can take a slow link many seconds.
+    const size_t queued = world_.peers.queued_bytes(follower.id, env::PeerLane::ordered);
+    if (queued < std::exchange(peer.queued_bytes, queued) && queued > 0) peer.moved = now;
     const bool is_near = peer.has.next() >= engine.first_in_memory && peer.has >= peer.snapshot;
     peer.prefers_log = (peer.prefers_log || is_near) && world_.peers.connected(follower.id);
     if (peer.needs_journal && !is_near && now - peer.moved >= kTimeout) {

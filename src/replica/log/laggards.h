@@ -39,7 +39,8 @@ class Laggards {
   struct Peer {
     Instant moved;
     Index has = {};
-    Index snapshot = {};  // the last one that it was sent
+    Index snapshot = {};      // the last one that it was sent
+    size_t queued_bytes = 0;  // of entries that wait for its link
     bool needs_journal = false;
     bool prefers_log = false;
   };

@@ -58,6 +58,9 @@ void SnapshotUploads::on_pull(ReplicaId from, const wire::peer::SnapshotRange& r
     upload.active_at = world_.clock.now();
     // A repeated pull is no progress, and its first answer may still be waiting for the link.
     if (range.offset < upload.next && has_backlog(from)) return;
+    // A peer starts again if the file has failed its verification.
+    const bool starts_again = range.offset == 0 && upload.pulled >= file->size;
+    if (starts_again && !std::exchange(upload.is_checked, true)) check(*file, store_.read_chunks(*file));
     upload.next = range.offset + range.size;
     if (range.offset >= upload.pulled) laggards_.on_snapshot_progress(from, range.index);
     upload.pulled = std::max(upload.pulled, upload.next);
@@ -71,6 +74,18 @@ void SnapshotUploads::on_pull(ReplicaId from, const wire::peer::SnapshotRange& r
     }
     const wire::peer::SnapshotChunk chunk{.index = range.index, .offset = range.offset, .bytes = *std::move(bytes)};
     world_.peers.send(from, encode(chunk), env::PeerLane::background);
+  });
+}
+
+void SnapshotUploads::check(const storage::SnapshotFile& file, const storage::SnapshotStore::NextChunk& next) {
+  next([this, file, next](const Result<std::optional<Bytes>>& chunk) {
+    if (chunk && *chunk) return check(file, next);
+    if (chunk || chunk.error().kind != ErrorKind::corrupt) return;
+    log::error("replica", "the snapshot file that a peer is downloading is corrupt; writing a new one",
+               {{"file", file.name}, {"reason", chunk.error().message}});
+    if (!store_.quarantine(file)) return;
+    std::erase_if(uploads_, [&file](const auto& one) { return one.second.file->name == file.name; });
+    keeper_.begin_now({});
   });
 }
 

@@ -40,9 +40,11 @@ class SnapshotUploads {
     Instant active_at;
     uint64_t pulled = 0;  // the end of the furthest pull
     uint64_t next = 0;    // the end of the last pull that was answered
+    bool is_checked = false;
   };
 
   void send_offer(ReplicaId to, const storage::SnapshotFile& file);
+  void check(const storage::SnapshotFile& file, const storage::SnapshotStore::NextChunk& next);
   bool has_backlog(ReplicaId peer) const { return world_.peers.queued_bytes(peer, env::PeerLane::background) > 0; }
 
   env::World& world_;

@@ -93,6 +93,27 @@ TEST_P(RepairOnBadLinks, AVoterIsKeptIfOnlyTheMasterCannotReachIt) {
   }
 }
 
+TEST_P(RepairOnBadLinks, AVoterThatNeedsLongForEachEntryIsKept) {
+  begin();
+  shape(follower, {.bytes_per_second = 40'000});
+  for (int i = 0; i < 4; ++i, run_for_ms(26'000)) add_nodes(1, 1'000'000);
+  EXPECT_FALSE(spare_votes());
+  EXPECT_TRUE(has_same_master());
+}
+
+TEST_P(RepairOnBadLinks, APreferredMasterDoesNotReturnWhileItMissesAVoter) {
+  begin([](Options& options) {
+    options.rank = options.consensus.self == ReplicaId(1) ? 1 : 0;
+    options.rank_wait = Duration::millis(500);
+  });
+  cell->world.cut(3, 1);
+  write_for(15);
+  ASSERT_EQ(cell->master(), ReplicaId(2));
+  EXPECT_FALSE(within(60, [this] { return cell->master() != ReplicaId(2); }));
+  cell->world.heal_all();
+  EXPECT_TRUE(within(10, [this] { return cell->master() == ReplicaId(1); }));
+}
+
 TEST_P(RepairOnBadLinks, APreferredMasterDoesNotDelayTheSecondOpinion) {
   begin([](Options& options) {
     options.rank = options.consensus.self == ReplicaId(1) ? 1 : 0;

@@ -11,7 +11,7 @@ namespace conclave::replica {
 namespace {
 
 constexpr Duration kLagMax = Duration::seconds(1);
-// One large entry on a slow link takes seconds.
+// An earlier release shows its progress only by whole entries, which can take seconds.
 constexpr Duration kStallMax = Duration::seconds(10);
 
 }  // namespace
