@@ -45,6 +45,7 @@ class PeerLanes {
   size_t queued_bytes(PeerLane lane) const { return lanes_[static_cast<size_t>(lane)].bytes; }
   size_t queued_bytes() const;
   uint64_t unconfirmed_bytes() const { return window_.in_flight(); }
+  uint64_t confirmed_bytes() const { return window_.delivered(); }
   // Returns the rate of the link if frames have been waiting for it for seconds, without a break.
   std::optional<uint64_t> saturated_bytes_per_second() const;
 

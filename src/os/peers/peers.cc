@@ -111,7 +111,7 @@ env::LinkTrouble Peers::trouble(ReplicaId peer) const {
   if (it == peers_.end()) return {};
   const PeerLink* const link = it->second.link.get();
   return {.resolver = link == nullptr ? network_.resolver_trouble(it->second.address.host) : "",
-          .stalls = it->second.stalls.get(clock_.now()),
+          .stalls = it->second.stalls.get(link == nullptr ? nullptr : &link->lanes(), clock_.now()),
           .saturated_bytes_per_second = link == nullptr ? std::nullopt : link->lanes().saturated_bytes_per_second()};
 }
 
@@ -437,7 +437,7 @@ void Peers::on_link_closed(PeerLink& link, const Error& reason) {
     return;
   }
   log::info("os", "lost the connection to a peer", {{"peer", name_of(id)}, {"reason", reason.message}});
-  peers_.at(id).stalls.on_closed(reason, link.lanes().unconfirmed_bytes(), clock_.now());
+  peers_.at(id).stalls.on_closed(reason, link.lanes(), clock_.now());
   take_down(id);
   // A connection that did not last is dialled again with growing pauses: another process with our id may be taking it.
   Peer& peer = peers_.at(id);

@@ -69,7 +69,7 @@ class Peers::End final : public ChannelEnd,
   void on_end(const Error& reason) override {
     owner_.life_->enter([end = shared_from_this(), reason] {
       if (end->retired_) return;
-      end->owner_.stalls_[end->peer_].on_closed(reason, end->lanes_.unconfirmed_bytes(), end->owner_.clock_.now());
+      end->owner_.stalls_[end->peer_].on_closed(reason, end->lanes_, end->owner_.clock_.now());
       end->owner_.down(end->peer_);
     });
   }
@@ -143,9 +143,10 @@ size_t Peers::queued_bytes(ReplicaId peer, env::PeerLane lane) const {
 }
 
 env::LinkTrouble Peers::trouble(ReplicaId peer) const {
-  env::LinkTrouble trouble{.stalls = stalls_.contains(peer) ? stalls_.at(peer).get(clock_.now()) : 0};
-  if (connected(peer)) {
-    trouble.saturated_bytes_per_second = ends_.at(peer)->lanes().saturated_bytes_per_second();
+  const env::PeerLanes* const lanes = connected(peer) ? &ends_.at(peer)->lanes() : nullptr;
+  env::LinkTrouble trouble{.stalls = stalls_.contains(peer) ? stalls_.at(peer).get(lanes, clock_.now()) : 0};
+  if (lanes != nullptr) {
+    trouble.saturated_bytes_per_second = lanes->saturated_bytes_per_second();
   } else {
     trouble.resolver = names_.trouble_with(host_name(host_of(peer)));
   }
