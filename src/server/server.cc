@@ -122,7 +122,9 @@ ServerExit run_server(const Configuration& configuration, process::Process& proc
     cannot_start(Error{ErrorKind::invalid_argument, left_behind});
     return ServerExit::superseded;
   }
-  if (!configuration.self().peer_addresses.empty()) wait_for_own_names(ports_of(configuration), manager);
+  if (!configuration.self().peer_addresses.empty() && !wait_for_own_names(ports_of(configuration), manager)) {
+    return ServerExit::stopped;
+  }
   if (const auto started = process.start(world_options(configuration)); !started) return cannot_start(started.error());
   Server server(configuration, process, manager);
   if (const auto started = server.start(); !started) return cannot_start(started.error());

@@ -20,6 +20,7 @@ from harness.timing import hang_guard
 
 MACHINES = (1, 2, 3)
 PORT = 2181
+WAITING = "waiting for this replica's own name"
 HOSTS = pathlib.Path("/etc/hosts")
 
 
@@ -86,7 +87,10 @@ def wrong_mtu(cell):
 def own_name(cell):
     publish(1, 2)
     cell.start(3)
-    wait_for(lambda: cell.count_in_log(3, "waiting for this replica's own name"), 10, cell.describe)
+    wait_for(lambda: cell.count_in_log(3, WAITING), 10, cell.describe)
+    expect(cell.stop(3) == {3: 0}, "the replica did not stop in order")
+    cell.start(3)
+    wait_for(lambda: cell.count_in_log(3, WAITING) == 2, 10, cell.describe)
     publish(*MACHINES)
     cell.start(1, 2)
     cell.wait_serving()

@@ -1,17 +1,19 @@
 #include "server/replica/own_name.h"
 
 #include <chrono>
+#include <csignal>
 #include <set>
 #include <string>
-#include <thread>
 
 #include "base/log.h"
 #include "os/network/socket.h"
 
 namespace conclave::server {
+namespace {
 
-void wait_for_own_names(const Places& ports, ServiceManager& manager) {
-  constexpr auto kRetryInterval = std::chrono::milliseconds(500);
+// Returns false if one of the signals has arrived. They must be blocked.
+bool wait_for_names(const Places& ports, ServiceManager& manager, const sigset_t& signals) {
+  constexpr timespec kRetryInterval{.tv_sec = 0, .tv_nsec = 500'000'000};
   constexpr auto kWarningInterval = std::chrono::seconds(30);
   std::set<std::string> seen;
   for (const Place& port : ports) {
@@ -24,9 +26,24 @@ void wait_for_own_names(const Places& ports, ServiceManager& manager) {
                      {{"name", port.address.host}, {"for", port.setting}, {"reason", found.error().message}});
         manager.status("waiting for DNS: " + found.error().message);
       }
-      std::this_thread::sleep_for(kRetryInterval);
+      if (sigtimedwait(&signals, nullptr, &kRetryInterval) > 0) return false;
     }
   }
+  return true;
+}
+
+}  // namespace
+
+// Process 1 of a container would ignore these signals, because it has no handlers yet.
+bool wait_for_own_names(const Places& ports, ServiceManager& manager) {
+  sigset_t signals, before;
+  sigemptyset(&signals);
+  sigaddset(&signals, SIGINT);
+  sigaddset(&signals, SIGTERM);
+  pthread_sigmask(SIG_BLOCK, &signals, &before);
+  const bool is_resolved = wait_for_names(ports, manager, signals);
+  pthread_sigmask(SIG_SETMASK, &before, nullptr);
+  return is_resolved;
 }
 
 }  // namespace conclave::server

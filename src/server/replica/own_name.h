@@ -6,7 +6,8 @@
 
 namespace conclave::server {
 
-// Blocks until the host names of these ports resolve, and logs what it waits for.
-void wait_for_own_names(const Places& ports, ServiceManager& manager);
+// Blocks until the host names of these ports resolve, and logs what it waits for. Returns false if SIGINT or SIGTERM
+// has ended the wait.
+[[nodiscard]] bool wait_for_own_names(const Places& ports, ServiceManager& manager);
 
 }  // namespace conclave::server
