@@ -29,7 +29,7 @@ struct MemberView {
 
 class Reconfiguration {
  public:
-  // `release` has the proposer evaluate anew what waits under a ticket.
+  // `release` has the proposer evaluate the request that waits under a ticket again.
   Reconfiguration(const Options& options, const Members& members, const Founding& met, const Admission& admission,
                   Driver& driver, std::function<MemberView(ReplicaId)> view_of,
                   std::function<void(uint64_t ticket)> release);

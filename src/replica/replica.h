@@ -94,14 +94,16 @@ class Replica final : public ReplicaPort,
   }
   ReplicaId id() const override { return options_.consensus.self; }
   void submit(state::Request request, Completion done) override {
-    submit_patiently(std::move(request), Duration{0}, std::move(done));
+    submit_with_timeout(std::move(request), Duration{0}, std::move(done));
   }
-  void submit_patiently(state::Request request, Duration patience, Completion done) override {
-    requests_.submit(std::move(request), patience, std::move(done));
+  void submit_with_timeout(state::Request request, Duration master_timeout, Completion done) override {
+    requests_.submit(std::move(request), master_timeout, std::move(done));
     if (options_.engine_observer != nullptr) options_.engine_observer->on_submitted(requests_.last_number());
   }
   void sync(Completion done) override { requests_.sync(Duration{0}, std::move(done)); }
-  void sync_patiently(Duration patience, Completion done) override { requests_.sync(patience, std::move(done)); }
+  void sync_with_timeout(Duration master_timeout, Completion done) override {
+    requests_.sync(master_timeout, std::move(done));
+  }
   uint64_t touch(SessionId id) override { return signs_.touch(id); }
   void expedite_touches(uint64_t batch) override { signs_.expedite(batch); }
   bool renew(SessionId session) override { return deadlines_.touch(id(), session); }

@@ -230,11 +230,11 @@ class ReplicaPort {
   // ZooKeeper's sync: completes once this replica has applied everything acknowledged anywhere before the call.
   virtual void sync(Completion done) = 0;
 
-  // These two also wait while the replica does not serve, until waiting_for_master() reaches `patience`.
-  virtual void submit_patiently(state::Request request, Duration /*patience*/, Completion done) {
+  // These two also wait while the replica does not serve, until waiting_for_master() reaches `master_timeout`.
+  virtual void submit_with_timeout(state::Request request, Duration /*master_timeout*/, Completion done) {
     submit(std::move(request), std::move(done));
   }
-  virtual void sync_patiently(Duration /*patience*/, Completion done) { sync(std::move(done)); }
+  virtual void sync_with_timeout(Duration /*master_timeout*/, Completion done) { sync(std::move(done)); }
 
   // Any sign of life of the session's client; cheap, call it for every frame (it is told to the master in batches,
   // which passes it over unless this replica owns the session). Returns the number of the batch, or 0 if the heartbeat

@@ -67,7 +67,7 @@ void Serving::review() {
     return change(true, "the master is receiving this replica's messages");
   }
   if (!serves_) {
-    if (const auto waited = waiting_for_master()) requests_.fail_impatient(*waited, /*spares_default=*/true);
+    if (const auto waited = waiting_for_master()) requests_.fail_timed_out(*waited, /*spares_default=*/true);
   } else if (has_master_) {
     CONCLAVE_PROBE("replica.master-does-not-hear-us");
     lose_master("the master is not receiving this replica's messages");
@@ -96,7 +96,7 @@ void Serving::change(bool serves, std::string_view why) {
   serves_ = serves;
   log::info("replica", serves_ ? "serving" : "not serving", {{"reason", why}});
   if (waits_since_) {
-    requests_.fail_impatient(options_.serving_grace, /*spares_default=*/false);
+    requests_.fail_timed_out(options_.serving_grace, /*spares_default=*/false);
   } else if (!serves_) {
     requests_.fail_all();
   }

@@ -145,7 +145,7 @@ void MultiPaxos::on(ReplicaId from, Prepare&& message) {
     state_.outbox.output().snapshots_needed.push_back({.to = from, .at_least = state_.log.first().prev()});
     return;
   }
-  if (message.ballot == state_.promised && state_.has_backlog(from)) return;  // The promise is still on its way.
+  if (message.ballot == state_.promised && state_.has_backlog(from)) return;  // The promise is still being sent.
   if (message.ballot > state_.promised) {
     step_down(message.proof ? "transferred leadership" : "this replica voted in a later ballot (term)");
     follower_.forget();

@@ -327,7 +327,7 @@ void Connection::establish_or_refuse(bool known, int64_t timeout_ms) {
 void Connection::establish(int64_t timeout_ms) {
   timeout_ms_ = timeout_ms;
   const Instant now = hub_->clock.now();
-  client_.patience = Duration::millis(timeout_ms) / 3;
+  client_.master_timeout = Duration::millis(timeout_ms) / 3;
   heartbeats_ = Heartbeats(Duration::millis(timeout_ms), asked_at_);
   if (!client_.local && !client_.read_only && heartbeats_.must_close(now)) {
     return close_now("the master took nearly the whole session timeout to grant the session", log::Level::info);
@@ -414,7 +414,7 @@ bool Connection::check_deadlines(Instant now) {
 
 bool Connection::waits_for_master() {
   const auto waited = hub_->replica.waiting_for_master();
-  if (!waited || *waited >= client_.patience || !is_established() || client_.read_only) return false;
+  if (!waited || *waited >= client_.master_timeout || !is_established() || client_.read_only) return false;
   watch_deadline();
   return true;
 }

@@ -69,7 +69,7 @@ void JournalFeed::read(Feed& feed) {
 
 void JournalFeed::on_read(Feed& feed, Result<storage::JournalCursor::Read> result) {
   feed.is_reading = false;
-  if (feed.next != feed.needed.from) {  // The engine has gone back meanwhile, and will ask again.
+  if (feed.next != feed.needed.from) {  // The engine has rewound meanwhile, and will ask again.
     feed.cursor.reset();
     return;
   }

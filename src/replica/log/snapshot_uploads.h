@@ -22,7 +22,7 @@ class SnapshotUploads {
                   const Driver& driver)
       : world_(world), store_(store), keeper_(keeper), laggards_(laggards), driver_(driver) {}
 
-  // Offers a snapshot that reaches this index. It writes one first if there is none.
+  // Offers a snapshot that reaches this index. It writes one first if no file does.
   void offer(ReplicaId to, Index at_least);
   void on_pull(ReplicaId from, const wire::peer::SnapshotRange& range);
   void on_busy(ReplicaId from, Index index);

@@ -26,18 +26,19 @@ constexpr int64_t kRetriesSkippedMax = 10;
 Forwarder::Forwarder(ReplicaId self, uint64_t incarnation, ForwarderPorts& ports)
     : self_(self), incarnation_(incarnation), ports_(ports) {}
 
-void Forwarder::submit(state::Request request, Completion done, Instant now, Duration patience) {
-  add(ForwardKind::request, std::move(request), std::move(done), now, patience);
+void Forwarder::submit(state::Request request, Completion done, Instant now, Duration master_timeout) {
+  add(ForwardKind::request, std::move(request), std::move(done), now, master_timeout);
 }
 
-void Forwarder::submit_sync(Completion done, Instant now, Duration patience) {
-  add(ForwardKind::sync, {}, std::move(done), now, patience);
+void Forwarder::submit_sync(Completion done, Instant now, Duration master_timeout) {
+  add(ForwardKind::sync, {}, std::move(done), now, master_timeout);
 }
 
-void Forwarder::add(ForwardKind kind, state::Request&& request, Completion&& done, Instant now, Duration patience) {
+void Forwarder::add(ForwardKind kind, state::Request&& request, Completion&& done, Instant now,
+                    Duration master_timeout) {
   if (live_ == 0) oldest_since_ = now;
-  pending_.push_back(std::make_shared<Pending>(kind, std::move(request), std::move(done), patience));
-  if (patience > Duration{0}) least_patience_ = std::min(least_patience_, patience);
+  pending_.push_back(std::make_shared<Pending>(kind, std::move(request), std::move(done), master_timeout));
+  if (master_timeout > Duration{0}) least_timeout_ = std::min(least_timeout_, master_timeout);
   ++live_;
 }
 
@@ -268,21 +269,21 @@ void Forwarder::send_from(uint64_t number, Instant now) {
   next_unsent_ = end;
 }
 
-void Forwarder::fail_impatient(Duration waited, bool spares_default) {
-  if (live_ == 0 || (spares_default && waited < least_patience_)) return;
-  least_patience_ = Duration{INT64_MAX};
-  std::vector<uint64_t> impatient;
+void Forwarder::fail_timed_out(Duration waited, bool spares_default) {
+  if (live_ == 0 || (spares_default && waited < least_timeout_)) return;
+  least_timeout_ = Duration{INT64_MAX};
+  std::vector<uint64_t> timed_out;
   for (uint64_t number = first_number_; number <= last_number(); ++number) {
     const Pending* const pending = find(number);
-    if (pending == nullptr || (spares_default && pending->patience == Duration{0})) continue;
-    if (pending->patience <= waited) {
-      impatient.push_back(number);
+    if (pending == nullptr || (spares_default && pending->master_timeout == Duration{0})) continue;
+    if (pending->master_timeout <= waited) {
+      timed_out.push_back(number);
     } else {
-      least_patience_ = std::min(least_patience_, pending->patience);
+      least_timeout_ = std::min(least_timeout_, pending->master_timeout);
     }
   }
-  if (impatient.size() == live_) return fail_all();
-  for (const uint64_t number : impatient) {
+  if (timed_out.size() == live_) return fail_all();
+  for (const uint64_t number : timed_out) {
     if (find(number) == nullptr) continue;
     // The master may not have taken this one yet, and takes none behind a gap. So a sync keeps its place.
     auto place = std::make_shared<Pending>(ForwardKind::sync, state::Request(), [](const Reply& /*reply*/) {}, waited);

@@ -49,9 +49,9 @@ class Forwarder {
  public:
   Forwarder(ReplicaId self, uint64_t incarnation, ForwarderPorts& ports);
 
-  // `patience` is for fail_impatient().
-  void submit(state::Request request, Completion done, Instant now, Duration patience = {});
-  void submit_sync(Completion done, Instant now, Duration patience = {});
+  // `master_timeout` is for fail_timed_out().
+  void submit(state::Request request, Completion done, Instant now, Duration master_timeout = {});
+  void submit_sync(Completion done, Instant now, Duration master_timeout = {});
 
   // The present master and its epoch; 0 when unknown. Closes forwarding until that epoch has begun here.
   void on_master(ReplicaId master, Epoch epoch);
@@ -82,9 +82,9 @@ class Forwarder {
 
   // Completes everything with connection_loss; used when stopping and when the cell was away for too long.
   void fail_all();
-  // Does the same for the requests whose patience is no longer than `waited`. With `spares_default`, those that have no
-  // patience of their own keep waiting: their callers submitted them although the replica does not serve.
-  void fail_impatient(Duration waited, bool spares_default);
+  // Does the same for the requests whose timeout is no longer than `waited`. With `spares_default`, those that have no
+  // timeout of their own keep waiting: their callers submitted them although the replica does not serve.
+  void fail_timed_out(Duration waited, bool spares_default);
   size_t outstanding() const { return live_; }
   uint64_t last_number() const { return first_number_ + pending_.size() - 1; }
   ForwarderFigures figures() const {
@@ -97,7 +97,7 @@ class Forwarder {
     wire::peer::ForwardKind kind = wire::peer::ForwardKind::request;
     state::Request request;
     Completion complete;
-    Duration patience;
+    Duration master_timeout;
   };
   struct Answer {
     uint64_t number;
@@ -106,7 +106,8 @@ class Forwarder {
   };
 
   void refuse_too_long(Zxid applied_zxid);
-  void add(wire::peer::ForwardKind kind, state::Request&& request, Completion&& done, Instant now, Duration patience);
+  void add(wire::peer::ForwardKind kind, state::Request&& request, Completion&& done, Instant now,
+           Duration master_timeout);
   Pending* find(uint64_t number);
   // REQUIRES: it is not done.
   void finish(uint64_t number, Reply reply);
@@ -145,7 +146,7 @@ class Forwarder {
   uint64_t oldest_ = 1;             // first_number_ when last looked at
   Instant oldest_since_{0};         // when it became that, or was last sent
   Instant receiving_at_{INT64_MIN / 2};
-  Duration least_patience_{0};  // No pending request has less, unless it has none.
+  Duration least_timeout_{0};  // No pending request has less, unless it has none.
   // Waiting until what they depend on is applied. They may come in another order.
   std::multimap<Zxid, Answer> refusals_;
   std::multimap<Index, Answer> syncs_;

@@ -31,8 +31,8 @@ class Requests final : public env::PeerReceiver, private ProposerPorts, private 
   ~Requests() override { *alive_ = false; }
 
   // --- of our clients: as ReplicaPort has them
-  void submit(state::Request request, Duration patience, Completion done);
-  void sync(Duration patience, Completion done);
+  void submit(state::Request request, Duration master_timeout, Completion done);
+  void sync(Duration master_timeout, Completion done);
   void set_gate(ChangeGate* gate) { gate_ = gate; }
   void release(uint64_t ticket, std::function<void()> evaluated);
   size_t outstanding() const { return forwarder_.outstanding(); }
@@ -40,8 +40,8 @@ class Requests final : public env::PeerReceiver, private ProposerPorts, private 
   uint64_t last_number() const { return forwarder_.last_number(); }
   // Nobody knows any more what becomes of them.
   void fail_all() { forwarder_.fail_all(); }
-  // Does the same for those whose patience is no longer than this.
-  void fail_impatient(Duration waited, bool spares_default) { forwarder_.fail_impatient(waited, spares_default); }
+  // Does the same for those whose timeout is no longer than this.
+  void fail_timed_out(Duration waited, bool spares_default) { forwarder_.fail_timed_out(waited, spares_default); }
   // This replica has left the cell, and applies nothing more: completes what the master says has been done.
   void complete_last() { forwarder_.complete_last(); }
 

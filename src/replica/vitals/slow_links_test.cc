@@ -155,12 +155,12 @@ TEST_P(SlowLinks, AReplicaDoesNotCountItsOwnPause) {
   EXPECT_FALSE(cell->world.run_until([this] { return !cell->at(follower).serving(); }, Duration::seconds(3)));
 }
 
-TEST_P(SlowLinks, EachRequestWaitsForAMasterAsLongAsItsPatience) {
+TEST_P(SlowLinks, EachRequestWaitsForAMasterAsLongAsItsTimeout) {
   start();
   cell->world.isolate(follower.value);
   std::map<int64_t, state::Code> outcomes;
   for (const int64_t seconds : {0, 13, 4, 12}) {
-    cell->at(follower).submit_patiently(
+    cell->at(follower).submit_with_timeout(
         next_node(10), Duration::seconds(seconds),
         [&outcomes, seconds](const Reply& reply) { outcomes[seconds] = reply.outcome.code; });
   }

@@ -15,11 +15,11 @@ RecordingReplica::~RecordingReplica() {
   replica_.remove_observer(this);
 }
 
-void RecordingReplica::submit_patiently(state::Request request, Duration patience, replica::Completion done) {
+void RecordingReplica::submit_with_timeout(state::Request request, Duration master_timeout, replica::Completion done) {
   RequestRecord record(request, log_);
-  if (record.empty()) return replica_.submit_patiently(std::move(request), patience, std::move(done));
-  replica_.submit_patiently(
-      std::move(request), patience,
+  if (record.empty()) return replica_.submit_with_timeout(std::move(request), master_timeout, std::move(done));
+  replica_.submit_with_timeout(
+      std::move(request), master_timeout,
       [&log = log_, record = std::move(record), done = std::move(done)](replica::Reply reply) mutable {
         record.finish(reply, log);
         done(std::move(reply));

@@ -18,9 +18,9 @@ class RecordingReplica final : public replica::ReplicaPort, private replica::Rep
   ~RecordingReplica() override;
 
   void submit(state::Request request, replica::Completion done) override {
-    submit_patiently(std::move(request), Duration{0}, std::move(done));
+    submit_with_timeout(std::move(request), Duration{0}, std::move(done));
   }
-  void submit_patiently(state::Request request, Duration patience, replica::Completion done) override;
+  void submit_with_timeout(state::Request request, Duration master_timeout, replica::Completion done) override;
 
   void add_observer(replica::ReplicaObserver* observer) override { replica_.add_observer(observer); }
   void remove_observer(replica::ReplicaObserver* observer) override { replica_.remove_observer(observer); }
@@ -31,8 +31,8 @@ class RecordingReplica final : public replica::ReplicaPort, private replica::Rep
   }
   ReplicaId id() const override { return replica_.id(); }
   void sync(replica::Completion done) override { replica_.sync(std::move(done)); }
-  void sync_patiently(Duration patience, replica::Completion done) override {
-    replica_.sync_patiently(patience, std::move(done));
+  void sync_with_timeout(Duration master_timeout, replica::Completion done) override {
+    replica_.sync_with_timeout(master_timeout, std::move(done));
   }
   uint64_t touch(SessionId id) override { return replica_.touch(id); }
   void expedite_touches(uint64_t batch) override { replica_.expedite_touches(batch); }

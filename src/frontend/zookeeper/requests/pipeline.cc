@@ -209,18 +209,18 @@ ErrorCode Pipeline::prepare_local(const Write& write) {
 void Pipeline::upgrade_session() {
   const LocalSessions::Session* local = hub_->local_sessions.find(client_->session);
   const int64_t timeout_ms = local != nullptr ? local->timeout_ms : hub_->settings.session_timeout_max_ms;
-  hub_->replica.submit_patiently(state::Request{.session = client_->session,
-                                                .identities = {},
-                                                .body = state::CreateSessionRequest{.id = client_->session,
-                                                                                    .password = client_->password,
-                                                                                    .timeout_ms = timeout_ms}},
-                                 client_->patience, [link = LinkRef(link_)](replica::Reply reply) {
-                                   Pipeline* self = link.pipeline();
-                                   if (self == nullptr || self->closed_ || reply.outcome.code == state::Code::ok)
-                                     return;
-                                   self->closed_ = true;
-                                   self->host_->drop("the local session could not be upgraded to a global session");
-                                 });
+  hub_->replica.submit_with_timeout(state::Request{.session = client_->session,
+                                                   .identities = {},
+                                                   .body = state::CreateSessionRequest{.id = client_->session,
+                                                                                       .password = client_->password,
+                                                                                       .timeout_ms = timeout_ms}},
+                                    client_->master_timeout, [link = LinkRef(link_)](replica::Reply reply) {
+                                      Pipeline* self = link.pipeline();
+                                      if (self == nullptr || self->closed_ || reply.outcome.code == state::Code::ok)
+                                        return;
+                                      self->closed_ = true;
+                                      self->host_->drop("the local session could not be upgraded to a global session");
+                                    });
   hub_->local_sessions.remove(client_->session);
   client_->local = false;
 }
@@ -235,7 +235,7 @@ void Pipeline::start_sync(const wire::RequestHeader& header, BytesView body, Ins
   pending.body = Bytes(body);
   pending.barrier = true;
   const uint64_t number = expect(std::move(pending));
-  hub_->replica.sync_patiently(client_->patience, completion(number));
+  hub_->replica.sync_with_timeout(client_->master_timeout, completion(number));
 }
 
 void Pipeline::start_close(const wire::RequestHeader& header, Instant received) {
@@ -285,7 +285,7 @@ void Pipeline::submit(PendingRequest&& pending, state::Request request) {
     return;
   }
   const uint64_t number = expect(std::move(pending));
-  hub_->replica.submit_patiently(std::move(request), client_->patience, completion(number));
+  hub_->replica.submit_with_timeout(std::move(request), client_->master_timeout, completion(number));
 }
 
 replica::Completion Pipeline::completion(uint64_t number) {
@@ -316,7 +316,7 @@ void Pipeline::drain() {
   if (closed_ || !any) return;
   if (synced) {
     pending_.let_go([this](state::Request request, uint64_t number) {
-      hub_->replica.submit_patiently(std::move(request), client_->patience, completion(number));
+      hub_->replica.submit_with_timeout(std::move(request), client_->master_timeout, completion(number));
     });
   }
   host_->progressed();

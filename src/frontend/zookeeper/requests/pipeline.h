@@ -46,7 +46,7 @@ struct Client {
   WatcherId number = 0;  // of the connection
   SessionId session;
   Bytes password;
-  Duration patience;              // for which the connection and its requests wait for a master
+  Duration master_timeout;        // for which the connection and its requests wait for a master
   bool local = false;             // known to this replica only
   bool read_only = false;         // connected in read-only mode
   bool marks_ephemerals = false;  // see wire::kMarkEphemerals

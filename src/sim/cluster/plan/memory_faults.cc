@@ -5,7 +5,7 @@
 namespace conclave::sim {
 
 Plan with_memory_faults(Plan plan, Random& random) {
-  plan.settle_bound = Duration::seconds(60);  // two scrubs, and the patience of a replica that finds no help
+  plan.settle_bound = Duration::seconds(60);  // two scrubs, and the timeout of a replica that finds no help
   std::erase_if(plan.faults, [](const Fault& fault) {
     return fault.kind == FaultKind::bit_rot || fault.kind == FaultKind::misdirected_write;
   });
