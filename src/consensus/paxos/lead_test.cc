@@ -109,7 +109,7 @@ TEST(Stages, AMasterThatCannotLearnGivesTheLeadUp) {
   bool can_give_way = false;
   cell.filter = [&](ReplicaId from, const Envelope& e) {
     const auto type = type_name(e.message.type);
-    return type != "Learned" && (can_give_way || type != "TransferNow") && !(from.value == third && type == "PreVote");
+    return type != "Learned" && (can_give_way || type != "TransferNow") && (from.value != third || type != "PreVote");
   };
   cell.run(Duration::seconds(3));
   bool gave_up = false;

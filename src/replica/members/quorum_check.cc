@@ -51,6 +51,7 @@ QuorumCheck::Verdict QuorumCheck::judge(std::span<const RemainingVoter> voters, 
   const bool works = has_leader(up, majority);
   if (!works && up.size() >= majority) {
     std::vector<std::string> names;
+    names.reserve(up.size());
     for (const RemainingVoter& voter : up) names.push_back(name_of(voter.id));
     obstacles.push_back(fmt::format("no full replica among the voters {} reaches a majority", fmt::join(names, ", ")));
   }

@@ -37,7 +37,7 @@ Requests::Requests(env::World& world, const Options& options, const state::Servi
       forwarder_(self_, world.entropy.u64(), *this),
       forward_retry_(options.forward_retry) {}
 
-void Requests::submit(state::Request request, Duration patience, Completion done) {
+void Requests::submit(state::Request request, Duration master_timeout, Completion done) {
   if (auto* resume = std::get_if<state::ResumeSessionRequest>(&request.body);
       resume != nullptr && !roster_.all_have(env::kSessionTimeoutsChange)) {
     resume->timeout_ms = 0;  // the next master might go by the old one
@@ -47,7 +47,7 @@ void Requests::submit(state::Request request, Duration patience, Completion done
       done({.outcome = {.code = code, .ops = {}}, .zxid = zxid});
     });
   }
-  forwarder_.submit(std::move(request), std::move(done), flushed_at_, patience);
+  forwarder_.submit(std::move(request), std::move(done), flushed_at_, master_timeout);
   turns_.end_soon();
 }
 
@@ -95,8 +95,8 @@ DataFormat Requests::newest_format_of(ReplicaId member) const {
   return member == self_ ? kNewestDataFormat : env::newest_format_of(world_.peers.features(member));
 }
 
-void Requests::sync(Duration patience, Completion done) {
-  forwarder_.submit_sync(std::move(done), world_.clock.now(), patience);
+void Requests::sync(Duration master_timeout, Completion done) {
+  forwarder_.submit_sync(std::move(done), world_.clock.now(), master_timeout);
   turns_.end_soon();
 }
 

@@ -214,7 +214,7 @@ void Pipeline::upgrade_session() {
                                                    .body = state::CreateSessionRequest{.id = client_->session,
                                                                                        .password = client_->password,
                                                                                        .timeout_ms = timeout_ms}},
-                                    client_->master_timeout, [link = LinkRef(link_)](replica::Reply reply) {
+                                    client_->master_timeout, [link = LinkRef(link_)](const replica::Reply& reply) {
                                       Pipeline* self = link.pipeline();
                                       if (self == nullptr || self->closed_ || reply.outcome.code == state::Code::ok)
                                         return;
