@@ -1,10 +1,10 @@
 // Committed entries that an engine has released from its memory, and that its driver has read from the disk again.
 #pragma once
 
-#include <algorithm>
 #include <vector>
 
 #include "consensus/api/entry.h"
+#include "consensus/api/entry_run.h"
 
 namespace conclave::consensus {
 
@@ -17,20 +17,8 @@ struct LogExcerpt {
   bool holds(Index index) const { return index >= first() && index <= last(); }
   // REQUIRES: first().prev() <= index <= last().
   Ballot ballot_at(Index index) const { return index < first() ? before : entries[index - first()].ballot; }
-
-  // Returns the entries from `from` to `to`, with payloads of up to `bytes_max`, but at least one.
-  // REQUIRES: holds(from).
-  std::vector<Entry> run(Index from, Index to, size_t bytes_max) const {
-    std::vector<Entry> out;
-    size_t bytes = 0;
-    for (Index i = from; i <= std::min(to, last()); i = i.next()) {
-      const Entry& entry = entries[i - first()];
-      bytes += entry.payload.size();
-      if (!out.empty() && bytes > bytes_max) break;
-      out.push_back(entry);
-    }
-    return out;
-  }
+  const Entry* at(Index index) const { return holds(index) ? &entries[index - first()] : nullptr; }
+  std::vector<Entry> run(Index from, Index to, size_t bytes_max) const { return entry_run(*this, from, to, bytes_max); }
 };
 
 }  // namespace conclave::consensus

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/assert.h"
+#include "consensus/api/entry_run.h"
 
 namespace conclave::consensus {
 
@@ -53,15 +54,7 @@ bool ContiguousLog::install(Index index, Ballot ballot) {
 
 std::vector<Entry> ContiguousLog::run(Index from, Index to, size_t bytes_max) const {
   CONCLAVE_ASSERT(from > base_);
-  std::vector<Entry> out;
-  size_t bytes = 0;
-  for (Index i = from; i <= std::min(to, last()); i = i.next()) {
-    const Entry& entry = *at(i);
-    bytes += entry.payload.size();
-    if (!out.empty() && bytes > bytes_max) break;
-    out.push_back(entry);
-  }
-  return out;
+  return entry_run(*this, from, std::min(to, last()), bytes_max);
 }
 
 }  // namespace conclave::consensus

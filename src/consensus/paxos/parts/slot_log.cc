@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/assert.h"
+#include "consensus/api/entry_run.h"
 
 namespace conclave::paxos {
 
@@ -43,16 +44,7 @@ std::vector<Index> SlotLog::install(Index index) {
 }
 
 std::vector<Entry> SlotLog::run(Index from, Index to, size_t bytes_max) const {
-  std::vector<Entry> out;
-  size_t bytes = 0;
-  for (Index i = from; i <= to; i = i.next()) {
-    const Entry* entry = at(i);
-    if (!entry) break;
-    bytes += entry->payload.size();
-    if (!out.empty() && bytes > bytes_max) break;
-    out.push_back(*entry);
-  }
-  return out;
+  return consensus::entry_run(*this, from, to, bytes_max);
 }
 
 }  // namespace conclave::paxos
