@@ -13,8 +13,7 @@ void CatchUpChecks::observe() {
   const auto master = cell_.master();
   if (!master) return;
   const Instant now = cell_.world().now();
-  committed_[now] = cell_.engine_checks().committed();
-  while (now - committed_.begin()->first > Duration::seconds(1)) committed_.erase(committed_.begin());
+  committed_.sample(now, cell_.engine_checks().committed());
   for (const ReplicaId id : cell_.replicas()) {
     if (!cell_.up(id)) absences_.try_emplace(id, Absence{.written = written(*master, id), .back = {}});
     const auto absence = absences_.find(id);
@@ -52,7 +51,7 @@ bool CatchUpChecks::check(ReplicaId master, ReplicaId id, const Return& back) {
                                      id.value, needed, to_text(taken), sent, rate));
     return true;
   }
-  if (cell_.at(id).status().applied < committed_.begin()->second) return false;
+  if (cell_.at(id).status().applied < committed_.get()) return false;
   CONCLAVE_PROBE("links.caught-up-in-time");
   return true;
 }

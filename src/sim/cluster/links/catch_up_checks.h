@@ -11,6 +11,7 @@
 #include <optional>
 
 #include "sim/cluster/cell.h"
+#include "sim/cluster/checks/earlier_commit.h"
 
 namespace conclave::sim {
 
@@ -39,7 +40,7 @@ class CatchUpChecks {
 
   Cell& cell_;
   std::map<ReplicaId, Absence> absences_;
-  std::map<Instant, Index> committed_;  // of the last second
+  EarlierCommit committed_{Duration::seconds(1)};
 };
 
 }  // namespace conclave::sim

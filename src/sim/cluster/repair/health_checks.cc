@@ -25,8 +25,7 @@ void HealthChecks::observe() {
   if (!cell_.plan().health_checks) return;
   const Instant now = cell_.world().now();
   if (std::exchange(changes_, nemesis_.changes()) != nemesis_.changes()) next_check_ = now + Duration::seconds(15);
-  committed_[now] = cell_.engine_checks().committed();
-  while (now - committed_.begin()->first > Duration::seconds(3)) committed_.erase(committed_.begin());
+  committed_.sample(now, cell_.engine_checks().committed());
   if (now < next_check_) return;
   next_check_ = now + Duration::seconds(1);
   if (!has_healthy_majority() || waits_for_full_replica(cell_)) return;
@@ -67,7 +66,7 @@ void HealthChecks::check_progress() {
   }
   for (const ReplicaId id : cell_.replicas()) {
     if (!cell_.up(id) || cell_.is_witness(id) || !disk_fault_of(cell_, id)) continue;
-    if (cell_.at(id).serving() && cell_.at(id).status().applied < committed_.begin()->second) {
+    if (cell_.at(id).serving() && cell_.at(id).status().applied < committed_.get()) {
       report(fmt::format("replica {} serves clients although its disk has failed and its data is stale", id.value));
     }
     if (cell_.plan().repair_after > Duration{0} && cell_.membership().is_voter(id)) {

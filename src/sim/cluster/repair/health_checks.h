@@ -5,11 +5,11 @@
 //   diagnosis  The module `health` names every injected fault with its replica, and names nothing else.
 #pragma once
 
-#include <map>
 #include <optional>
 
 #include "health/cause.h"
 #include "sim/cluster/cell.h"
+#include "sim/cluster/checks/earlier_commit.h"
 #include "sim/cluster/faults/nemesis.h"
 
 namespace conclave::sim {
@@ -34,7 +34,7 @@ class HealthChecks {
   const Nemesis& nemesis_;
   std::optional<uint64_t> changes_;
   Instant next_check_{0};
-  std::map<Instant, Index> committed_;  // of the last 3 s
+  EarlierCommit committed_{Duration::seconds(3)};
 };
 
 }  // namespace conclave::sim

@@ -75,7 +75,7 @@ class RepairSupervisor::Life final : public replica::EngineObserver {
   std::map<ReplicaId, std::vector<Instant>> heard_at_;
 };
 
-RepairSupervisor::RepairSupervisor(Cell& cell) : cell_(cell) {
+RepairSupervisor::RepairSupervisor(Cell& cell) : cell_(cell), committed_(kMargin) {
   cell.watch_engines([this](ReplicaId id) -> replica::EngineObserver& {
     return *lives_.emplace_back(std::make_unique<Life>(*this, id));
   });
@@ -85,13 +85,12 @@ RepairSupervisor::~RepairSupervisor() = default;
 
 void RepairSupervisor::observe() {
   const Instant now = cell_.world().now();
-  committed_[now] = cell_.engine_checks().committed();
-  while (now - committed_.begin()->first > kMargin) committed_.erase(committed_.begin());
+  committed_.sample(now, cell_.engine_checks().committed());
   for (const ReplicaId id : cell_.replicas()) {
     if (disk_fault_of(cell_, id)) disk_failed_at_[id] = now;
     if (!cell_.up(id) || cell_.world().host(id).paused()) continue;
     const consensus::EngineStatus engine = cell_.at(id).figures().engine;
-    if (std::max(engine.last, engine.committed) >= committed_.begin()->second) worked_at_[id] = now;
+    if (std::max(engine.last, engine.committed) >= committed_.get()) worked_at_[id] = now;
   }
   if (!is_enabled_ && now >= next_attempt_) enable();
 }

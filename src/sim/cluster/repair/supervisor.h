@@ -17,6 +17,7 @@
 
 #include "base/time.h"
 #include "consensus/api/membership.h"
+#include "sim/cluster/checks/earlier_commit.h"
 
 namespace conclave::sim {
 
@@ -43,7 +44,7 @@ class RepairSupervisor {
 
   Cell& cell_;
   std::vector<std::unique_ptr<Life>> lives_;
-  std::map<Instant, Index> committed_;      // recently
+  EarlierCommit committed_;
   std::map<ReplicaId, Instant> worked_at_;  // it ran, and had nearly all of the log
   std::map<ReplicaId, Instant> disk_failed_at_;
   std::map<std::pair<ReplicaId, ReplicaId>, Instant> delivered_at_;  // the last message, by sender and receiver

@@ -1,5 +1,5 @@
 // env::PeerNetwork of one life of a host, and the mesh that joins all of them. Each pair of started replicas is kept
-// connected while links allow and neither process stands still; frames go over one channel (fabric.h), in the order
+// connected while links allow and neither process is paused; frames go over one channel (fabric.h), in the order
 // that the shipped env::PeerLanes gives them, but for those that a link is told to lose or to lead astray
 // (peer_faults.h).
 #pragma once
