@@ -1,6 +1,6 @@
 // Whether this replica serves clients: while the cell has a master that hears it, and for Options::serving_grace
-// without one. A pause of this process does not count. Afterwards it accepts no new clients, but patient requests and
-// their clients continue to wait. Loop thread only.
+// without one. A pause of this process does not count. Afterwards it accepts no new clients, but requests with a
+// timeout of their own, and their clients, continue to wait. Loop thread only.
 #pragma once
 
 #include <functional>

@@ -62,6 +62,8 @@ void Deadlines::start(const state::SessionView& session) {
 
 void Deadlines::end() {
   running_ = is_starting_ = false;
+  closed_.clear();  // Those requests may never be committed.
+  closed_in_order_.clear();
   last_started_.reset();
   started_early_.clear();
   ending_.clear();
