@@ -26,6 +26,12 @@ class CatchUp : public LinkedCell {
     run_for_ms(50);
     bytes_before = bytes_to(id);
   }
+  // The follower is down, and needs a snapshot of 3 MB.
+  void miss_a_snapshot() {
+    start(3, snapshot_often);
+    leave(follower);
+    add_nodes(100, 30'000);
+  }
   void come_back(ReplicaId id, const sim::LinkShape& link) {
     shape(id, link);
     bytes_before = bytes_to(id);
@@ -97,9 +103,7 @@ TEST_P(CatchUp, AConnectedReplicaIsSparedTheSnapshot) {
 }
 
 TEST_P(CatchUp, ASnapshotFillsASlowLinkAndResumesAfterBrokenConnections) {
-  start(3, snapshot_often);
-  leave(follower);
-  add_nodes(100, 30'000);
+  miss_a_snapshot();
   come_back(follower, megabits(2));
   run_for_ms(4000);
   cell->world.reset_connections(master.value, follower.value);
@@ -133,9 +137,7 @@ TEST_P(CatchUp, ADistantReplicaNeedsOneSnapshotUnderWrites) {
 }
 
 TEST_P(CatchUp, TheJournalIsNotKeptForAReplicaThatHasStopped) {
-  start(3, snapshot_often);
-  leave(follower);
-  add_nodes(100, 30'000);
+  miss_a_snapshot();
   come_back(follower, megabits(2));
   run_for_ms(2000);
   cell->world.host(follower).crash();
@@ -168,9 +170,7 @@ TEST_P(CatchUp, TheJournalForAPeerNeverStopsTheWrites) {
 }
 
 TEST_P(CatchUp, ACorruptSnapshotIsWrittenAgain) {
-  start(3, snapshot_often);
-  leave(follower);
-  add_nodes(100, 30'000);
+  miss_a_snapshot();
   run_for_ms(2000);
   sim::Disk& disk = cell->world.host(master).disk();
   const std::string index = fmt::format("{:016x}", cell->at(master).status().snapshot.value);
@@ -182,10 +182,20 @@ TEST_P(CatchUp, ACorruptSnapshotIsWrittenAgain) {
   EXPECT_GT(bytes_sent(follower), 5'500'000U);
 }
 
+TEST_P(CatchUp, AnUnreadableSnapshotIsWrittenAgain) {
+  miss_a_snapshot();
+  run_for_ms(2000);
+  const Index newest = cell->at(master).status().snapshot;
+  ASSERT_LT(newest, cell->at(master).status().applied);
+  cell->world.host(master).disk().inject({.on = {sim::DiskOperation::read},
+                                          .prefix = fmt::format("snapshots/snapshot-{:016x}", newest.value),
+                                          .per_million = 1'000'000});
+  come_back(follower, {});
+  EXPECT_TRUE(catches_up_within(follower, 8));
+}
+
 TEST_P(CatchUp, AnEarlierReleaseGetsAndSendsSnapshotsAsBefore) {
-  start(3, snapshot_often);
-  leave(follower);
-  add_nodes(100, 30'000);
+  miss_a_snapshot();
   cell->world.host(follower).restart();
   for (const ReplicaId id : cell->ids) {
     dynamic_cast<sim::Peers&>(cell->process(id).world.peers).set_features(env::kSplitsFrames - 1);

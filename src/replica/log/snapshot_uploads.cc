@@ -69,7 +69,9 @@ void SnapshotUploads::on_pull(ReplicaId from, const wire::peer::SnapshotRange& r
     if (!bytes) {
       log::error("replica", "cannot read the snapshot file that a peer is downloading",
                  {{"peer", name_of(from)}, {"reason", bytes.error().message}});
-      uploads_.erase(from);  // The next offer is of another file.
+      uploads_.erase(from);
+      // The next offer is of the newest file.
+      if (keeper_.newest() == range.index && driver_.applied() > range.index) keeper_.begin_now({});
       return;
     }
     const wire::peer::SnapshotChunk chunk{.index = range.index, .offset = range.offset, .bytes = *std::move(bytes)};
