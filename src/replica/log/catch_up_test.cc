@@ -92,7 +92,10 @@ TEST_P(CatchUp, ASnapshotIsSentIfItIsSmaller) {
 }
 
 TEST_P(CatchUp, AConnectedReplicaIsSparedTheSnapshot) {
-  start(3, keep_little);
+  start(3, [](Options& options) {
+    keep_little(options);
+    options.consensus.bytes_in_flight_max = 50'000;  // The other entries leave the memory before they are sent.
+  });
   ASSERT_TRUE(succeeds(master, create("/hot")));
   shape(follower, megabits(1));
   cell->world.host(follower).pause();

@@ -69,6 +69,7 @@ TEST_P(WorkingQuorum, AVoterWithAHungDiskDoesNotCount) {
   cell->world.host(follower).disk().stall();
   run_for_ms(4000);
   EXPECT_EQ(remove(third), Code::new_config_no_quorum);
+  EXPECT_THAT(refusal(), HasSubstr(voter(follower) + " has failed"));
 }
 
 TEST_P(WorkingQuorum, AWitnessCountsLikeAnyVoter) {
