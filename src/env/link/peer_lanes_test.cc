@@ -148,6 +148,20 @@ TEST_F(Lanes, ALinkThatBecomesDistantIsStillFilled) {
   EXPECT_GE(link.far.bytes, 36'000'000U);
 }
 
+TEST_F(Lanes, ASmallWindowGrowsAfterThePathHasBecomeMuchLonger) {
+  for (const auto& [megabits, round_trip_ms] : {std::pair(1, 250), {20, 300}, {2, 600}}) {
+    there = back = {125'000'000, Duration::micros(50)};
+    Link fresh(clock, executor, there, back);
+    fresh.near.lanes.send("on the local network", PeerLane::ordered);
+    executor.advance(Duration::seconds(1));
+    shape(static_cast<uint64_t>(megabits), round_trip_ms);
+    for (int i = 0; i < megabits * 1000; ++i) fresh.near.lanes.send(Bytes(8000, 'x'), PeerLane::ordered);
+    executor.advance(Duration::seconds(60));
+    EXPECT_GE(fresh.far.bytes, there.bytes_per_second * 60 * 3 / 4) << megabits << " Mbit/s, " << round_trip_ms;
+    executor.advance(Duration::seconds(20'000));
+  }
+}
+
 TEST_F(Lanes, AnIdleLinkThatBecomesSlowIsNotFlooded) {
   load(link.near, 100);
   executor.advance(Duration::seconds(5));

@@ -39,9 +39,10 @@ bool SendWindow::on_receipt(Instant now) {
   CONCLAVE_ASSERT(mark.bytes >= delivered_ && mark.bytes <= sent_);
 
   const Duration trip = std::min(now - mark.at, kRoundTripMax);
+  if (is_probing_) look_for_longer_path(std::min(round_trip_, trip));
+  longer_path_ = std::min(longer_path_, trip);
   round_trip_ = std::exchange(is_probing_, false) ? trip : std::min(round_trip_, trip);
   shortest_trip_ = std::exchange(has_trip_, true) ? std::min(shortest_trip_, trip) : trip;
-  round_trip_ = std::min(round_trip_, shortest_trip_ + kTripGrowthMax);
 
   advance(now);
   receipts_.push_back({.at = now, .bytes = std::clamp(sent_before_idle_, delivered_, mark.bytes)});
@@ -50,6 +51,13 @@ bool SendWindow::on_receipt(Instant now) {
   peak_ = std::max(peak_, delivered_ - receipts_.front().bytes);
   bytes_ = std::max(bytes_, peak_);
   return true;
+}
+
+void SendWindow::look_for_longer_path(Duration trip) {
+  recent_trips_ = {recent_trips_[1], recent_trips_[2], trip};
+  const auto [least, most] = std::ranges::minmax(recent_trips_);
+  const bool is_long_and_steady = least >= shortest_trip_ + kTripGrowthMax * 4 / 5 && most - least <= least / 16;
+  if (is_long_and_steady && bytes_ <= 4 * kBytesMin) longer_path_ = least;
 }
 
 void SendWindow::advance(Instant now) {

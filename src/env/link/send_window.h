@@ -8,10 +8,13 @@
 //   2  The round trip is measured when nothing is in flight. Otherwise it would include this sender's own queue, and
 //      both would keep growing. It still includes the queues of other senders on the link. So only one of the two
 //      round trips follows the measurement, by at most kTripGrowthMax, and the other is the shortest ever seen.
-//   3  A window that is not used shrinks to a restart size, because the link may have become slower meanwhile.
+//   3  If the path becomes longer than the horizon, the window collapses. So if the window is small, and the round trip
+//      is long and steady, the horizon covers that path too. The queues of other senders are rarely steady.
+//   4  A window that is not used shrinks to a restart size, because the link may have become slower meanwhile.
 #pragma once
 
 #include <algorithm>
+#include <array>
 #include <cstdint>
 #include <deque>
 
@@ -31,7 +34,6 @@ class SendWindow {
   uint64_t in_flight() const { return sent_ - delivered_; }
   uint64_t delivered() const { return delivered_; }
   uint64_t unmarked() const { return sent_ - marked_; }
-  Duration round_trip() const { return round_trip_; }
 
   // Returns whether so many bytes may be sent now. If not, all that was sent needs a mark, and a receipt brings room.
   bool admits(uint64_t bytes, Instant now);
@@ -48,9 +50,13 @@ class SendWindow {
     uint64_t bytes = 0;
   };
 
-  Duration horizon() const { return round_trip_ + shortest_trip_ + kQueueTime; }
+  Duration horizon() const {
+    const Duration usual = std::min(round_trip_, shortest_trip_ + kTripGrowthMax) + shortest_trip_ + kQueueTime;
+    return std::max(usual, longer_path_ * 5 / 4);
+  }
   // The window shrinks, and the round trip is measured, at most once in this time.
-  Duration period() const { return std::max(Duration::seconds(1), shortest_trip_ * 32); }
+  Duration period() const { return std::max({Duration::seconds(1), shortest_trip_ * 32, longer_path_ * 16}); }
+  void look_for_longer_path(Duration trip);
 
   uint64_t bytes_ = 2 * kBytesMin;
   uint64_t sent_ = 0;
@@ -66,6 +72,8 @@ class SendWindow {
 
   Duration round_trip_{0};
   Duration shortest_trip_{0};
+  Duration longer_path_{0};
+  std::array<Duration, 3> recent_trips_{};  // the shortest one between each two probes, and the newest comes last
   bool has_trip_ = false;
   bool is_draining_ = true;  // Nothing is sent until the link is empty.
   bool is_probing_ = false;  // The oldest mark was sent into an empty link.
