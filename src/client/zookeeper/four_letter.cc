@@ -20,7 +20,8 @@ class Query final : public env::StreamHandler, public std::enable_shared_from_th
     timer_ = executor_.schedule(timeout, [this, timeout] {
       finish(fail(ErrorKind::timed_out, fmt::format("no answer within {} ms", timeout.ms())));
     });
-    network.connect(server, timeout, [weak = weak_from_this()](Result<std::unique_ptr<env::Stream>> stream) {
+    // Connecting times out first, because its error says whether the resolver or the server is silent.
+    network.connect(server, timeout * 19 / 20, [weak = weak_from_this()](Result<std::unique_ptr<env::Stream>> stream) {
       if (const auto query = weak.lock(); query && query->done_) query->on_connected(std::move(stream));
     });
   }

@@ -1,7 +1,9 @@
 #include "server/replica/own_name.h"
 
+#include <algorithm>
 #include <chrono>
 #include <csignal>
+#include <optional>
 #include <set>
 #include <string>
 
@@ -11,20 +13,38 @@
 namespace conclave::server {
 namespace {
 
+using SteadyClock = std::chrono::steady_clock;
+
+// A record may name the machine's previous address until its TTL has passed. After this time it is a mistake.
+constexpr auto kOutdatedRecordTimeout = std::chrono::seconds(60);
+
+// Returns why the server cannot listen on this address yet, if waiting may help.
+std::optional<std::string> obstacle_to(const env::Address& address, bool waits_for_new_record) {
+  if (address.host.empty() || !os::resolve_literal(address).empty()) return std::nullopt;
+  const auto found = os::resolve(address, /*passive=*/true);
+  if (!found) return found.error().message;
+  const auto is_local = [](const os::SocketAddress& one) {
+    return os::datagrams_on({.host = one.numeric().host, .port = 0}).has_value();
+  };
+  if (!waits_for_new_record || std::ranges::any_of(*found, is_local)) return std::nullopt;
+  return address.host + " does not resolve to an address of this machine";
+}
+
 // Returns false if one of the signals has arrived. They must be blocked.
 bool wait_for_names(const Places& ports, ServiceManager& manager, const sigset_t& signals) {
   constexpr timespec kRetryInterval{.tv_sec = 0, .tv_nsec = 500'000'000};
   constexpr auto kWarningInterval = std::chrono::seconds(30);
+  const auto deadline = SteadyClock::now() + kOutdatedRecordTimeout;
   std::set<std::string> seen;
   for (const Place& port : ports) {
     if (!seen.insert(port.address.host).second) continue;
-    auto warn_at = std::chrono::steady_clock::now();
-    for (auto found = os::resolve(port.address, /*passive=*/true); !found; found = os::resolve(port.address, true)) {
-      if (std::chrono::steady_clock::now() >= warn_at) {
-        warn_at = std::chrono::steady_clock::now() + kWarningInterval;
+    auto warn_at = SteadyClock::now();
+    while (const auto obstacle = obstacle_to(port.address, SteadyClock::now() < deadline)) {
+      if (SteadyClock::now() >= warn_at) {
+        warn_at = SteadyClock::now() + kWarningInterval;
         log::warning("server", "waiting for this replica's own name to resolve; check its spelling, and DNS",
-                     {{"name", port.address.host}, {"for", port.setting}, {"reason", found.error().message}});
-        manager.status("waiting for DNS: " + found.error().message);
+                     {{"name", port.address.host}, {"for", port.setting}, {"reason", *obstacle}});
+        manager.status("waiting for DNS: " + *obstacle);
       }
       if (sigtimedwait(&signals, nullptr, &kRetryInterval) > 0) return false;
     }
