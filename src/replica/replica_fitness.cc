@@ -30,7 +30,7 @@ Options Replica::with_disk_limits(Options options) {
 void Replica::mind_progress() {
   const bool is_master = role_.role == consensus::Role::master;
   const bool has_work = driver_.applied() < driver_.committed() || (is_master && mode_.lead() != Mode::Lead::active);
-  progress_.sample(mode_.has_usable_state() && has_work, is_fit());
+  progress_.sample(mode_.has_usable_state() && has_work, serving_.has_master(), is_fit());
   const Fitness& fitness = progress_.fitness();
   serving_.on_withdrawn(fitness.is_withdrawn() && !is_master && !CONCLAVE_PLANT(stalled_follower_serves));
   const bool gives_way = fitness.gives_way() && !CONCLAVE_PLANT(stalled_master_stays);

@@ -25,6 +25,7 @@ void Fitness::sample(const Symptoms& symptoms, Duration elapsed) {
   if (symptoms.applied >= next_to_apply_ && behind_for_ < lag_max_ / 2) is_stale_ = false;
   count(&behind_for_, symptoms.applied < next_to_apply_);
   is_stale_ = is_stale_ || behind_for_ >= lag_max_;
+  has_master_ = symptoms.has_master;
   if (symptoms.applied >= next_to_apply_) next_to_apply_ = symptoms.cell_committed;
   count(&full_for_, symptoms.is_disk_full);
   const std::optional<Duration> others = symptoms.sync_time_of_others;

@@ -9,6 +9,7 @@
 //   V4  A failed replica keeps its clients for as long as its data is current, that is, while it has applied what was
 //       committed T ago. Some programs restart when they lose their connection, and that would gain them nothing.
 //   V5  Any replica drops its clients when its data is older than the lag limit, and serves again below half of that.
+//       This holds only while it has a master, because read-only mode exists to serve old data during a partition.
 #pragma once
 
 #include <optional>
@@ -28,6 +29,7 @@ struct Symptoms {
   bool is_disk_full = false;
   bool journal_lacks_space = false;
   bool has_work_to_apply = false;
+  bool has_master = true;
   std::optional<uint64_t> blocking_snapshot = {};  // the progress of a snapshot for which applying has to wait
   Index applied = {};
   Index cell_committed = {};
@@ -45,7 +47,7 @@ class Fitness {
   bool gives_way() const { return ailment_ != Ailment::none && others_healthy_for_ >= timeout_; }
   bool has_failed() const { return is_withdrawn_ || is_stuck_ || gives_way(); }
   // It must serve no clients.
-  bool is_withdrawn() const { return is_withdrawn_ || is_stale_; }
+  bool is_withdrawn() const { return is_withdrawn_ || (is_stale_ && has_master_); }
 
  private:
   Ailment diagnose(const Symptoms& symptoms) const;
@@ -60,6 +62,7 @@ class Fitness {
   bool is_stuck_ = false;
   bool is_withdrawn_ = false;
   bool is_stale_ = false;
+  bool has_master_ = true;
   Index goal_;  // This much was committed when the ailment ended.
 };
 

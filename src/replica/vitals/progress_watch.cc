@@ -8,7 +8,7 @@
 
 namespace conclave::replica {
 
-void ProgressWatch::sample(bool has_work_to_apply, bool may_lead) {
+void ProgressWatch::sample(bool has_work_to_apply, bool has_master, bool may_lead) {
   const Instant now = clock_.now();
   // Time during which the process did not run says nothing about its disk or its peers.
   const Duration elapsed = std::min(now - std::exchange(sampled_at_, now), kInterval * 2 + options_.consensus.tick);
@@ -25,6 +25,7 @@ void ProgressWatch::sample(bool has_work_to_apply, bool may_lead) {
        .is_disk_full = disk_.state_bytes_max() == 0,
        .journal_lacks_space = disk_.journal_lacks_space(),
        .has_work_to_apply = has_work_to_apply,
+       .has_master = has_master,
        .blocking_snapshot = keeper_.holds_up_applying() ? std::optional(keeper_.usage().bytes) : std::nullopt,
        .applied = driver_.applied(),
        .cell_committed = engine.cell_committed,

@@ -33,7 +33,7 @@ class ProgressWatch {
   env::PeerReceiver* receiver() { return &peers_; }
   bool is_due() const { return clock_.now() - sampled_at_ >= kInterval; }
   // `may_lead`: the replica serves, and its state and log are intact.
-  void sample(bool has_work_to_apply, bool may_lead);
+  void sample(bool has_work_to_apply, bool has_master, bool may_lead);
 
   const Fitness& fitness() const { return fitness_; }
   const PeerVitals& peers() const { return peers_; }
