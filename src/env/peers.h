@@ -42,6 +42,7 @@ enum PeerFeature : uint64_t {
   kSplitsFrames = 8192,        // sends frames by lane and in pieces (link/peer_lanes.h)
   kPullsRanges = 16384,        // asks for ranges of a snapshot, and reports that it is busy with one
   kHearsSuspicions = 32768,    // takes the message `suspicion` from a master that hands over to it
+  kRenewsUrgently = 65536,     // takes the messages `touches partly heard`, `renewals` and `renewed`
 };
 
 // A frame overtakes those of later lanes. With a peer that lacks kSplitsFrames, all frames keep their order.

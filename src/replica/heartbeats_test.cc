@@ -25,7 +25,7 @@ class Toucher final : public ReplicaObserver {
   void on_applied(const state::Applied& /*applied*/) override {}
   void on_state_replaced() override {}
   void on_serving_changed(bool /*serving*/) override {}
-  void on_touches_confirmed(uint64_t batch) override { confirmed_ = batch; }
+  void on_touches_confirmed(uint64_t batch, std::span<const SessionId> /*except*/) override { confirmed_ = batch; }
 
   Replica& replica_;
   const SessionId session_;

@@ -107,6 +107,9 @@ class Replica final : public ReplicaPort,
   uint64_t touch(SessionId id) override { return signs_.touch(id); }
   void expedite_touches(uint64_t batch) override { signs_.expedite(batch); }
   bool renew(SessionId session) override { return deadlines_.touch(id(), session); }
+  void renew_leases(const std::vector<int64_t>& leases, LeasesRenewed&& done) override {
+    signs_.renew_leases(role_.master, leases, std::move(done));
+  }
   SessionId new_session_id() override;
   const state::Service& state() const override { return *service_; }
   void copy_state(std::move_only_function<void(Result<std::unique_ptr<StateCopy>>)> done) override;

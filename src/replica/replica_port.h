@@ -11,6 +11,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -147,6 +148,7 @@ struct Reply {
   bool last = false;
 };
 using Completion = std::move_only_function<void(Reply)>;
+using LeasesRenewed = std::move_only_function<void(std::span<const int64_t> ttl_seconds)>;
 
 // What the engine reports whenever this replica's role, its ballot or the master it knows changes.
 struct RoleReport {
@@ -176,7 +178,8 @@ class ReplicaObserver {
   virtual void on_role(const RoleReport& /*report*/) {}
   // The master has received the heartbeats of all batches up to this one (ReplicaPort::touch), and had no successor at
   // that time. A session that was still open then lasts for at least its timeout from the call of touch().
-  virtual void on_touches_confirmed(uint64_t /*batch*/) {}
+  // This does not hold for the sessions in `except`, which is sorted, until a later call leaves them out.
+  virtual void on_touches_confirmed(uint64_t /*batch*/, std::span<const SessionId> /*except*/) {}
 };
 
 // Stands before the log of the master: may this change be made now, or does a client still rely on the old state?
@@ -245,6 +248,9 @@ class ReplicaPort {
   // At the master, before it promises a client that its session lasts: the session has its whole time-out from now.
   // False: its end is decided, although state() may still have it, and nothing may be promised.
   [[nodiscard]] virtual bool renew(SessionId /*id*/) { return false; }
+  // Renews etcd leases at the master without waiting for requests and log entries. `done` gets the TTL of each lease,
+  // or 0 if only an ordinary request can renew it. It is never called if a message is lost, or after the next call.
+  virtual void renew_leases(const std::vector<int64_t>& /*leases*/, LeasesRenewed&& /*done*/) {}
 
   // An id never given before in this cell, for a new session made at this replica.
   virtual SessionId new_session_id() = 0;

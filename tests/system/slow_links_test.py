@@ -1,10 +1,12 @@
 #!/usr/bin/python3
 """Tests a cell whose links are slow or drop large packets, and whose names resolve slowly. Needs root."""
+import contextlib
 import functools
 import json
 import os
 import pathlib
 import socket
+import subprocess
 import sys
 import tempfile
 
@@ -19,7 +21,7 @@ from harness.network import run as run_tool
 from harness.timing import hang_guard
 
 MACHINES = (1, 2, 3)
-PORT = 2181
+PORT, ETCD_PORT = 2181, 2379
 WAITING = "waiting for this replica's own name"
 HOSTS = pathlib.Path("/etc/hosts")
 
@@ -34,7 +36,8 @@ class NamedCell(Cell):
 
     def settings_of(self, replica):
         settings = {key: value for key, value in super().settings_of(replica).items() if ".chubby." not in key}
-        return settings | {"clientPort": PORT, "clientPortAddress": address(replica.number)} | {
+        return settings | {"clientPort": PORT, "clientPortAddress": address(replica.number),
+                           "conclave.etcd.port": ETCD_PORT, "conclave.etcd.address": address(replica.number)} | {
             f"server.{n}": f"node{n}.test:2888:3888;{address(n)}:{PORT}" for n in MACHINES}
 
     def command(self, replica):
@@ -67,11 +70,26 @@ def publish(*machines):
     HOSTS.write_text("".join(f"{address(n)} node{n}.test\n" for n in machines))
 
 
+@contextlib.contextmanager
+def lease_keeper(number):
+    """Keeps an etcd lease alive. The process exits when the lease expires."""
+    etcdctl = ["etcdctl", "--endpoints", f"{address(number)}:{ETCD_PORT}", "lease"]
+    lease = subprocess.check_output([*etcdctl, "grant", "5"], text=True).split()[1]
+    with subprocess.Popen([*etcdctl, "keep-alive", lease], stdout=subprocess.DEVNULL) as keeper:
+        try:
+            yield keeper
+        finally:
+            keeper.kill()
+
+
 def large_write(cell):
     cell.begin()
-    master, elections = cell.master(), cell.logs().count("role=master")
-    with cell.network.impaired(MACHINES, Link(mbit_per_s=2)):
-        cell.put(master, 1_000_000)
+    master, follower, elections = cell.master(), cell.followers()[0], cell.logs().count("role=master")
+    with contextlib.ExitStack() as stack:
+        keepers = [stack.enter_context(lease_keeper(number)) for number in (master, follower)]
+        with cell.network.impaired(MACHINES, Link(mbit_per_s=2)):
+            cell.put(follower, 1_000_000)
+        expect(all(keeper.poll() is None for keeper in keepers), "a lease has expired")
     expect(cell.logs().count("role=master") == elections, "the write caused an election")
 
 
@@ -89,6 +107,7 @@ def own_name(cell):
     cell.start(3)
     wait_for(lambda: cell.count_in_log(3, WAITING), 10, cell.describe)
     expect(cell.stop(3) == {3: 0}, "the replica did not stop in order")
+    HOSTS.write_text(f"{address(1)} node3.test\n")  # The record is outdated.
     cell.start(3)
     wait_for(lambda: cell.count_in_log(3, WAITING) == 2, 10, cell.describe)
     publish(*MACHINES)
@@ -112,13 +131,18 @@ def last_address(cell):
     cell.put(3, 10)
 
 
+def slow_resolver_of_doctor(cell):
+    publish()
+    expect("name resolution" in run("doctor", "--servers", "node1.test", code=None).stdout, "the cause is not named")
+
+
 def in_cell(case, network):
     with NamedCell(network) as cell:
         case(cell)
 
 
 def main():
-    cases = (large_write, wrong_mtu, own_name, last_address)
+    cases = (large_write, wrong_mtu, own_name, last_address, slow_resolver_of_doctor)
     only = options([case.__name__ for case in cases], __doc__).parse_args().only
     isolate()
     network = LinkNetwork(MACHINES)

@@ -227,6 +227,29 @@ TEST_F(EtcdServerTest, KeepAlivesWaitForAMasterAndKeepTheirOrder) {
   EXPECT_EQ(client.status(stream), "open");
 }
 
+TEST_F(EtcdServerTest, SlowKeepAlivesOvertakeTheWritesAndAreAnsweredOnce) {
+  world.elsewhere(keys::GrantRequest{1, 60});
+  world.replica.hold = true;
+  const uint64_t stream = client.call(Method::lease_keep_alive, api::LeaseId{2});
+  client.send(stream, api::LeaseId{1});
+  const auto responses = [&] {
+    world.executor.run();
+    std::vector<std::pair<int64_t, int64_t>> all;
+    for (const auto& one : client.responses<api::LeaseResponse>(stream)) all.emplace_back(one.id, one.ttl);
+    return all;
+  };
+  world.executor.advance(Duration::millis(250));
+  EXPECT_TRUE(world.replica.leases_to_renew.empty());
+  for (const char* attempt : {"the first is lost", "the second is answered"}) {
+    world.executor.advance(Duration::seconds(1));
+    ASSERT_THAT(std::exchange(world.replica.leases_to_renew, {}), ElementsAre(2, 1)) << attempt;
+  }
+  world.replica.on_leases_renewed(std::array<int64_t, 2>{0, 60});
+  EXPECT_THAT(responses(), ElementsAre(std::pair(1, 60)));
+  world.replica.let_go();
+  EXPECT_THAT(responses(), ElementsAre(std::pair(2, 0)));
+}
+
 TEST_F(EtcdServerTest, WaitingKeepAlivesAreLimitedInNumberAndTime) {
   world.replica.set_serving(false);
   const auto renew = [&] { return client.call(Method::lease_keep_alive, api::LeaseId{1}); };

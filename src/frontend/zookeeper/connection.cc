@@ -78,7 +78,9 @@ void Connection::touch_session(Instant now) {
 }
 
 bool Connection::is_in_doubt(Instant now) {
-  heartbeats_.confirm_up_to(hub_->confirmed_batch);
+  if (!std::ranges::binary_search(hub_->unconfirmed_sessions, client_.session)) {
+    heartbeats_.confirm_up_to(hub_->confirmed_batch);
+  }
   return !heartbeats_.is_fresh(now) && is_established() && !client_.local && !client_.read_only &&
          !CONCLAVE_PLANT(cut_off_replica_keeps_clients);
 }

@@ -58,12 +58,26 @@ TEST_F(HeartbeatsTest, ALatePingIsAnsweredOnceItIsConfirmed) {
   EXPECT_FALSE(ping_after_ms(client, 200)) << "the time counts from the ping, not from its confirmation";
 }
 
+TEST_F(HeartbeatsTest, AConfirmationDoesNotCountForTheSessionsThatItExcepts) {
+  TestClient excepted = holder();
+  TestClient other = holder();
+  EXPECT_FALSE(ping_after_ms(excepted, 5000));
+  const std::array except{replica.touched.back()};
+  EXPECT_FALSE(ping_after_ms(other, 0));
+  replica.confirm_touches(except);
+  executor.run();
+  EXPECT_TRUE(excepted.quiet());
+  EXPECT_EQ(other.next().header.xid, wire::kXidPing);
+  confirm();
+  EXPECT_EQ(excepted.next().header.xid, wire::kXidPing);
+}
+
 TEST_F(HeartbeatsTest, ABusyClientIsServedWhileConfirmationsLag) {
   TestClient client = holder();
   for (uint64_t batch = 1; batch < 200; ++batch) {
     replica.touch_batch = batch + 5;
     ASSERT_TRUE(ping_after_ms(client, 100));
-    server->on_touches_confirmed(batch);
+    server->on_touches_confirmed(batch, {});
   }
 }
 

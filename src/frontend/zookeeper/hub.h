@@ -49,10 +49,11 @@ struct Hub {
   LocalSessions local_sessions{executor.memory()};
   RefusalLog refusals{};
   Alive alive{};
-  uint64_t confirmed_batch = 0;  // of heartbeats (ReplicaPort::touch)
-  size_t throttled_bytes = 0;    // of the requests that wait for their tenants
-  bool leads = false;            // this replica is the master
-  int64_t trace_mask = 306;      // as stmk says, and before that as ZooKeeper's; nothing goes by it
+  uint64_t confirmed_batch = 0;                   // of heartbeats (ReplicaPort::touch)
+  std::vector<SessionId> unconfirmed_sessions{};  // That batch does not count for these. They are sorted.
+  size_t throttled_bytes = 0;                     // of the requests that wait for their tenants
+  bool leads = false;                             // this replica is the master
+  int64_t trace_mask = 306;                       // as stmk says, and before that as ZooKeeper's; nothing goes by it
 
   // The identities that access lists are checked against when a client reads.
   const state::Identities& rights_of(const state::Identities& client) const {

@@ -284,8 +284,9 @@ void Server::on_serving_changed(bool serving) {
   }
 }
 
-void Server::on_touches_confirmed(uint64_t batch) {
+void Server::on_touches_confirmed(uint64_t batch, std::span<const SessionId> except) {
   hub_.confirmed_batch = batch;
+  hub_.unconfirmed_sessions.assign(except.begin(), except.end());
   if (withholding_.empty()) return;
   gathering_.insert(gathering_.begin(), withholding_.begin(), withholding_.end());
   gathered_ += withholding_.size();

@@ -67,7 +67,7 @@ class Server final : public replica::ReplicaObserver, private ConnectionHost, pr
   void on_state_replaced() override;
   void on_serving_changed(bool serving) override;
   void on_mastership(std::optional<Epoch> epoch) override { hub_.leads = epoch.has_value(); }
-  void on_touches_confirmed(uint64_t batch) override;
+  void on_touches_confirmed(uint64_t batch, std::span<const SessionId> except) override;
 
   const ServerStatistics& statistics() const { return hub_.statistics; }
   size_t connection_count() const { return connections_.size(); }

@@ -45,7 +45,8 @@ struct PeerOptions {
   uint64_t features = env::kTakesLongFrames | env::kSessionTimeoutsChange | env::kMembersByZxid | env::kKeepsPromises |
                       env::kKnowsFrontEnds | env::kTellsFigures | env::kHearsRanks | env::kComparesDigests |
                       env::kKnowsWitnesses | env::kKeepsKeys | env::kReadsFormat2 | env::kReadsFormat3 |
-                      env::kSendsVitals | env::kSplitsFrames | env::kPullsRanges | env::kHearsSuspicions;
+                      env::kSendsVitals | env::kSplitsFrames | env::kPullsRanges | env::kHearsSuspicions |
+                      env::kRenewsUrgently;
 };
 
 // The frames exchanged with one peer, over all its connections.

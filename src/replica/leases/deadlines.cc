@@ -62,8 +62,6 @@ void Deadlines::start(const state::SessionView& session) {
 
 void Deadlines::end() {
   running_ = is_starting_ = false;
-  closed_.clear();  // Those requests may never be committed.
-  closed_in_order_.clear();
   last_started_.reset();
   started_early_.clear();
   ending_.clear();
@@ -80,16 +78,6 @@ bool Deadlines::touch(ReplicaId replica, SessionId id) {
   return session && session->owner == replica && leases_.touch(id, clock_.now());
 }
 
-void Deadlines::note_closed(SessionId id) {
-  constexpr size_t kClosedMax = 1024;
-  const auto session = service_.session(id);
-  if (!session || !closed_.emplace(session->owner, id).second) return;
-  closed_in_order_.emplace_back(session->owner, id);
-  if (closed_in_order_.size() <= kClosedMax) return;
-  closed_.erase(closed_in_order_.front());
-  closed_in_order_.pop_front();
-}
-
 void Deadlines::on_request(const state::Request& request) {
   leases_.note_request(request.session, clock_.now());
 }
@@ -100,7 +88,6 @@ void Deadlines::on_transaction(const state::Request& request) {
     start(created->id);
     leases_.add(created->id, created->timeout_ms, clock_.now(), created->caching);
   } else if (std::holds_alternative<state::CloseSessionRequest>(request.body)) {
-    if (leases_.deadline(request.session)) note_closed(request.session);  // An expired session has no lease.
     leases_.remove(request.session);
   } else if (const auto* resumed = std::get_if<state::ResumeSessionRequest>(&request.body);
              resumed != nullptr && resumed->timeout_ms != 0) {

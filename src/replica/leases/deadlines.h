@@ -3,9 +3,7 @@
 // mastership at a time: begin .. end. Loop thread only.
 #pragma once
 
-#include <deque>
 #include <optional>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -40,8 +38,6 @@ class Deadlines {
   // A sign of life of the session's client, seen at `replica`. It counts if that replica owns the session and
   // that has not expired; the result says whether it did.
   bool touch(ReplicaId replica, SessionId id);
-  // Returns whether a client of that replica has recently closed this session itself.
-  bool was_closed_at(ReplicaId replica, SessionId id) const { return closed_.contains({replica, id}); }
   // The request is to be carried out, or held, or has been refused: what that says of its session.
   void on_request(const state::Request& request);
   // One that was evaluated to a transaction: sessions begin, end and get other time-outs.
@@ -64,7 +60,6 @@ class Deadlines {
   size_t sessions() const { return leases_.size(); }
 
  private:
-  void note_closed(SessionId id);
   bool start_sessions(Budget& budget);
   bool start_lock_delays(Budget& budget);
   // Starts the timer of a session, unless catch_up() or this has dealt with it.
@@ -75,8 +70,6 @@ class Deadlines {
   const Options& options_;
   const state::Service& service_;
   SessionLeases leases_;
-  std::set<std::pair<ReplicaId, SessionId>> closed_;
-  std::deque<std::pair<ReplicaId, SessionId>> closed_in_order_;
   LockDelays lock_delays_;
   std::optional<state::LockClaim> last_delayed_;  // while lock-delays are being restarted: the last one so far
   Discarded discarded_;

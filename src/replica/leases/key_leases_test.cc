@@ -75,6 +75,29 @@ TEST_F(KeyLeasesTest, ARenewalRemovesTheCheckpoint) {
   EXPECT_TRUE(service.keyspace().leases().contains(8));
 }
 
+TEST_F(KeyLeasesTest, OnlyASettledLeaseIsRenewedWithoutARequest) {
+  pass(1500);
+  EXPECT_EQ(proposer.renew_settled_lease(7), 2);
+  pass(1500);
+  EXPECT_TRUE(lives());
+  ask(keys::RevokeRequest{7});
+  EXPECT_EQ(proposer.renew_settled_lease(7), 0);
+  ask(keys::GrantRequest{7, 10});
+  EXPECT_EQ(proposer.renew_settled_lease(7), 0) << "the grant may be lost";
+  settle();
+  EXPECT_EQ(proposer.renew_settled_lease(7), 10);
+  EXPECT_EQ(proposer.renew_settled_lease(8), 0);
+
+  options.lease_checkpoint_interval = Duration::seconds(1);
+  pass(2500);
+  settle();
+  EXPECT_EQ(proposer.renew_settled_lease(7), 0) << "the next master would use the checkpoint";
+  ask(keys::RenewRequest{7});
+  EXPECT_EQ(proposer.renew_settled_lease(7), 0) << "its removal may be lost";
+  settle();
+  EXPECT_EQ(proposer.renew_settled_lease(7), 10);
+}
+
 TEST(KeyLeaseTimers, ARenewalBeforeTheTimerHasStartedOverridesTheCheckpoint) {
   const env::FakeClock clock;
   keys::Keyspace keyspace;

@@ -23,7 +23,6 @@ void Signs::on_mastership_changed() {
   mastership_changed_at_ = world_.clock.now();
   received_.clear();
   confirming_.clear();
-  held_.clear();
 }
 
 void Signs::report(ReplicaId master) {
@@ -31,10 +30,14 @@ void Signs::report(ReplicaId master) {
   if (master == ReplicaId() || world_.peers.queued_bytes(master, env::PeerLane::urgent) > 0) return;
   is_urgent_ = false;
   if (master != self_ && CONCLAVE_PLANT(touches_not_sent)) return unheard_.clear();
-  const auto touches = unheard_.report();
-  if (!touches) return;
-  if (master == self_) return take(self_, *touches);
-  world_.peers.send(master, encode(*touches), env::PeerLane::urgent);
+  if (auto touches = unheard_.report()) send(master, *std::move(touches));
+}
+
+void Signs::renew_leases(ReplicaId master, std::vector<int64_t> leases, LeasesRenewed done) {
+  if (master == ReplicaId() || !renews_urgently(master)) return;
+  on_renewed_ = std::move(done);
+  send(master, wire::peer::Renewals{.number = ++last_renewals_, .leases = std::move(leases)});
+  turns_.end_soon();
 }
 
 void Signs::flush(ReplicaId master) {
@@ -42,60 +45,19 @@ void Signs::flush(ReplicaId master) {
     last_early_report_ = unheard_.next_number();
     report(master);
   }
-  if (!held_.empty()) release_held();
   if (received_.empty() || !confirming_.empty()) return;
   confirming_.swap(received_);
   driver_.feed(consensus::ReadBarrier{++token_});
 }
 
-void Signs::take(ReplicaId from, const wire::peer::Touches& touches) {
-  if (!deadlines_.running()) return;
-  bool is_outdated = false;
-  for (const SessionId session : touches.sessions) {
-    if (!deadlines_.touch(from, session) && !deadlines_.was_closed_at(from, session)) is_outdated = true;
-  }
-  const bool must_wait = is_outdated && from != self_;
-  received_[from] = {.number = touches.number, .needs = must_wait ? driver_.status().last : Index()};
-}
-
 void Signs::on_read_granted(uint64_t token) {
   if (token != token_) return;
-  for (const auto& [from, report] : std::exchange(confirming_, {})) {
-    if (report.needs == Index()) {
-      acknowledge(from, report.number);
-    } else {
-      held_.try_emplace(from, report);  // Later reports repeat the session, and would postpone this one for ever.
-    }
-  }
-  if (!held_.empty()) release_held();
-}
-
-void Signs::release_held() {
-  const consensus::EngineStatus engine = driver_.status();
-  std::erase_if(held_, [&](const auto& held) {
-    const auto peer = std::ranges::find(engine.peers, held.first, &consensus::EngineStatus::Peer::id);
-    if (peer == engine.peers.end()) return true;  // It is no member.
-    if (peer->match < held.second.needs) return false;
-    acknowledge(held.first, held.second.number);
-    return true;
-  });
-}
-
-void Signs::acknowledge(ReplicaId to, uint64_t number) {
-  if (to == self_) return on_acknowledged(number);
-  world_.peers.send(to, encode(wire::peer::TouchesHeard{.number = number}), env::PeerLane::urgent);
+  for (const auto& [to, answer] : std::exchange(confirming_, {})) send(to.first, answer);
 }
 
 // The next reports repeat these heartbeats.
 void Signs::on_read_refused(uint64_t token) {
   if (token == token_) confirming_.clear();
-}
-
-void Signs::on_acknowledged(uint64_t number) {
-  if (number <= confirmed_ || number >= unheard_.next_number()) return;
-  unheard_.acknowledged(number);
-  confirmed_ = number;
-  on_confirmed_(number);
 }
 
 std::optional<Instant> Signs::unheard_since() const {
@@ -107,12 +69,67 @@ std::optional<Instant> Signs::unheard_since() const {
 void Signs::on_peer_frame(ReplicaId from, BytesView frame) {
   const auto message = heard(from, wire::peer::decode_sign_message(frame));
   if (!message) return;
-  if (const auto* told = std::get_if<wire::peer::TouchesHeard>(&*message)) {
-    on_acknowledged(told->number);
-  } else {
-    take(from, std::get<wire::peer::Touches>(*message));
-  }
+  take(from, *message);
   turns_.end_soon();
+}
+
+void Signs::send(ReplicaId to, const wire::peer::SignMessage& message) {
+  if (to == self_) return take(self_, message);
+  world_.peers.send(to, wire::peer::encode(message), env::PeerLane::urgent);
+}
+
+void Signs::take(ReplicaId from, const wire::peer::SignMessage& message) {
+  std::visit([&](const auto& one) { on_message(from, one); }, message);
+}
+
+// --- at the master
+
+void Signs::on_message(ReplicaId from, const wire::peer::Touches& touches) {
+  if (!deadlines_.running()) return;
+  wire::peer::TouchesPartlyHeard partly{.number = touches.number, .ignored = {}};
+  for (const SessionId session : touches.sessions) {
+    if (!deadlines_.touch(from, session)) partly.ignored.push_back(session);
+  }
+  wire::peer::SignMessage& answer = received_[{from, wire::peer::Touches::kType}];
+  // An earlier release gets its acknowledgements in order with the log.
+  if (partly.ignored.empty() || !renews_urgently(from)) {
+    answer = wire::peer::TouchesHeard{.number = touches.number};
+  } else {
+    answer = std::move(partly);
+  }
+}
+
+void Signs::on_message(ReplicaId from, const wire::peer::Renewals& renewals) {
+  if (!requests_.leads()) return;
+  wire::peer::Renewed renewed{.number = renewals.number, .ttl_seconds = {}};
+  for (const int64_t lease : renewals.leases) renewed.ttl_seconds.push_back(requests_.renew_settled_lease(lease));
+  received_[{from, wire::peer::Renewals::kType}] = std::move(renewed);
+}
+
+// --- at the replica that has the clients
+
+void Signs::on_message(ReplicaId from, const wire::peer::TouchesHeard& heard) {
+  on_message(from, wire::peer::TouchesPartlyHeard{.number = heard.number, .ignored = {}});
+}
+
+// Every later report names the ignored sessions again, so that no later acknowledgement confirms them by mistake.
+void Signs::on_message(ReplicaId /*from*/, const wire::peer::TouchesPartlyHeard& heard) {
+  if (heard.number <= confirmed_ || heard.number >= unheard_.next_number()) return;
+  unheard_.acknowledged(heard.number);
+  confirmed_ = heard.number;
+  std::vector<SessionId> unconfirmed;
+  for (const SessionId id : heard.ignored) {
+    const auto session = service_.session(id);
+    if (!session || session->owner != self_) continue;  // The front end knows this already.
+    unconfirmed.push_back(id);
+    touch(id);
+  }
+  std::ranges::sort(unconfirmed);
+  on_confirmed_(heard.number, unconfirmed);
+}
+
+void Signs::on_message(ReplicaId /*from*/, const wire::peer::Renewed& renewed) {
+  if (renewed.number == last_renewals_ && on_renewed_) std::exchange(on_renewed_, nullptr)(renewed.ttl_seconds);
 }
 
 }  // namespace conclave::replica

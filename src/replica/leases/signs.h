@@ -4,33 +4,42 @@
 // The master acknowledges a report only after a read barrier. A deposed master therefore acknowledges nothing, and any
 // successor starts its session timers later than the heartbeats that were acknowledged.
 //
-// An acknowledgement overtakes log entries. So if a report names a session that has expired or moved, the master holds
-// the acknowledgement back until that replica has the entries which say so.
+// An acknowledgement overtakes log entries. So it names the sessions that have expired or moved, and their heartbeats
+// stay unconfirmed until the replica has applied the entries which say so.
+//
+// Renewals of etcd leases take the same way when their ordinary requests wait behind large writes.
 #pragma once
 
 #include <cstdint>
 #include <functional>
 #include <map>
 #include <optional>
+#include <span>
 #include <utility>
+#include <vector>
 
 #include "env/world.h"
 #include "replica/leases/deadlines.h"
 #include "replica/leases/life_signs.h"
 #include "replica/log/driver.h"
 #include "replica/options.h"
+#include "replica/requests/requests.h"
 #include "replica/turns.h"
 
 namespace conclave::replica {
 
 class Signs final : public env::PeerReceiver {
  public:
-  // `on_confirmed` gets the numbers of acknowledged reports, in rising order.
-  Signs(env::World& world, const Options& options, Deadlines& deadlines, Driver& driver, Turns& turns,
-        std::function<void(uint64_t)> on_confirmed)
+  // It gets the arguments of ReplicaObserver::on_touches_confirmed, with rising numbers.
+  using Confirmed = std::function<void(uint64_t number, std::span<const SessionId> except)>;
+
+  Signs(env::World& world, const Options& options, const state::Service& service, Deadlines& deadlines,
+        Requests& requests, Driver& driver, Turns& turns, Confirmed on_confirmed)
       : world_(world),
         self_(options.consensus.self),
+        service_(service),
         deadlines_(deadlines),
+        requests_(requests),
         driver_(driver),
         turns_(turns),
         on_confirmed_(std::move(on_confirmed)),
@@ -40,6 +49,8 @@ class Signs final : public env::PeerReceiver {
   uint64_t touch(SessionId session);
   // Sends that report at the end of the turn. Only one such early report is in flight at a time.
   void expedite(uint64_t number);
+  // As ReplicaPort::renew_leases.
+  void renew_leases(ReplicaId master, std::vector<int64_t> leases, LeasesRenewed done);
   // This replica has become the master, or has stopped being it.
   void on_mastership_changed();
   void follow(consensus::Ballot master) { unheard_.on_master(master); }
@@ -56,33 +67,41 @@ class Signs final : public env::PeerReceiver {
   size_t size() const { return unheard_.size(); }
 
  private:
-  struct Report {
-    uint64_t number = 0;
-    Index needs = {};  // Its sender must have the log up to here.
-  };
-  using Reports = std::map<ReplicaId, Report>;
+  // Only the newest answer of each type is kept for a replica.
+  using Answers = std::map<std::pair<ReplicaId, uint8_t>, wire::peer::SignMessage>;
 
   // env::PeerReceiver
   void on_peer_frame(ReplicaId from, BytesView frame) override;
 
-  void take(ReplicaId from, const wire::peer::Touches& touches);
-  void acknowledge(ReplicaId to, uint64_t number);
-  void release_held();
-  void on_acknowledged(uint64_t number);
+  void send(ReplicaId to, const wire::peer::SignMessage& message);
+  void take(ReplicaId from, const wire::peer::SignMessage& message);
+  void on_message(ReplicaId from, const wire::peer::Touches& touches);
+  void on_message(ReplicaId from, const wire::peer::TouchesHeard& heard);
+  void on_message(ReplicaId from, const wire::peer::TouchesPartlyHeard& heard);
+  void on_message(ReplicaId from, const wire::peer::Renewals& renewals);
+  void on_message(ReplicaId from, const wire::peer::Renewed& renewed);
+  bool renews_urgently(ReplicaId id) const {
+    return id == self_ || (world_.peers.features(id) & env::kRenewsUrgently) != 0;
+  }
 
   env::World& world_;
   const ReplicaId self_;
+  const state::Service& service_;
   Deadlines& deadlines_;
+  Requests& requests_;
   Driver& driver_;
   Turns& turns_;
-  const std::function<void(uint64_t)> on_confirmed_;
+  const Confirmed on_confirmed_;
   LifeSigns unheard_;
   uint64_t confirmed_ = 0;
   uint64_t last_early_report_ = 0;
   bool is_urgent_ = false;
   Instant mastership_changed_at_{INT64_MIN};
-  // At the master, these reports wait for the next read barrier, for the one in flight, and for their sender's log.
-  Reports received_, confirming_, held_;
+  uint64_t last_renewals_ =
+      unheard_.next_number();  // It is random, so that an answer to an earlier process is ignored.
+  LeasesRenewed on_renewed_;
+  // At the master, these answers wait for the next read barrier, and for the one in flight.
+  Answers received_, confirming_;
   uint64_t token_ = uint64_t{1} << 63;  // the proposer's tokens count from 1
 };
 

@@ -91,6 +91,9 @@ class Proposer final : private state::Admission {
   // Proposes a change of the cell record that no client has requested. REQUIRES: active().
   void change_cell(state::CellRequest request) { own_request_first(std::move(request), SessionId()); }
 
+  // As state::Evaluator::renew_settled_lease. REQUIRES: active().
+  int64_t renew_settled_lease(int64_t lease) { return evaluator_->renew_settled_lease(lease, deadlines_.key_leases()); }
+
   // Evaluates what was held under this ticket, and what came behind it. `evaluated`: as in ReplicaPort::release().
   void release(uint64_t ticket, std::function<void()> evaluated = [] {});
 

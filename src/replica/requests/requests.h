@@ -54,6 +54,8 @@ class Requests final : public env::PeerReceiver, private ProposerPorts, private 
   bool leads() const { return proposer_.active(); }
   // As Proposer::change_cell. REQUIRES: leads().
   void change_cell(const state::CellChange& change);
+  // As state::Evaluator::renew_settled_lease. REQUIRES: leads().
+  int64_t renew_settled_lease(int64_t lease) { return proposer_.renew_settled_lease(lease); }
 
   bool needs_outcome(const state::RequestTag& origin) const {
     return origin.replica == self_ || (leads() && roster_.has_left(origin.replica));

@@ -75,10 +75,16 @@ class FakeReplica final : public ReplicaPort, private state::Admission {
     return touch_batch;
   }
   void expedite_touches(uint64_t batch) override { expedited_batch = batch; }
-  void confirm_touches() { observer_->on_touches_confirmed(touch_batch++); }
+  void confirm_touches(std::span<const SessionId> except = {}) {
+    observer_->on_touches_confirmed(touch_batch++, except);
+  }
   bool renew(SessionId session) override {
     touch(session);
     return session != expiring;
+  }
+  void renew_leases(const std::vector<int64_t>& leases, LeasesRenewed&& done) override {
+    leases_to_renew = leases;
+    on_leases_renewed = std::move(done);
   }
   SessionId new_session_id() override { return SessionId(++last_session_); }
   const state::Service& state() const override { return service_; }
@@ -215,6 +221,8 @@ class FakeReplica final : public ReplicaPort, private state::Admission {
   std::vector<SessionId> touched;
   uint64_t touch_batch = 0;  // unless it is 0, heartbeats wait for confirm_touches()
   uint64_t expedited_batch = 0;
+  std::vector<int64_t> leases_to_renew;
+  LeasesRenewed on_leases_renewed;
   SessionId expiring;  // its end is decided, and not applied yet
   std::vector<uint64_t> released;
   size_t held_by_gate() const { return by_gate_.size(); }

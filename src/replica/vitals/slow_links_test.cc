@@ -1,6 +1,7 @@
 // Whole cells on slow links, with slow names, and through short outages. The simulator's profile `links` adds random
 // cases.
 #include "replica/testing/linked_cell.h"
+#include "state/keys/request.h"
 
 namespace conclave::replica::slow_links_test {
 namespace {
@@ -45,32 +46,72 @@ struct Confirmations final : ReplicaObserver {
   void on_applied(const state::Applied& /*applied*/) override {}
   void on_state_replaced() override {}
   void on_serving_changed(bool /*serving*/) override {}
-  void on_touches_confirmed(uint64_t batch) override { last = batch; }
+  void on_touches_confirmed(uint64_t batch, std::span<const SessionId> except) override {
+    last = batch;
+    if (except.empty()) last_for_all = batch;
+    unconfirmed.assign(except.begin(), except.end());
+  }
   uint64_t last = 0;
+  uint64_t last_for_all = 0;
+  std::vector<SessionId> unconfirmed;
 };
 
-TEST_P(SlowLinks, AnExpiredSessionIsNotConfirmedToAReplicaThatLags) {
-  for (const bool is_closed : {false, true}) {
-    Confirmations confirmed;
-    start();
-    cell->at(follower).add_observer(&confirmed);
-    const SessionId session(77);
-    ASSERT_TRUE(succeeds(follower, open_session(session, 2000)));
-    shape(follower, megabits(2));
-    add_nodes(2, 1'000'000);
-    if (is_closed) {
-      cell->at(follower).submit({.session = session, .body = state::CloseSessionRequest{}}, [](const Reply&) {});
-    }
-    run_for_ms(3000);
-    ASSERT_FALSE(cell->at(master).state().session(session));
-    const uint64_t batch = cell->at(follower).touch(session);
-    run_for_ms(1000);
-    ASSERT_TRUE(cell->at(follower).state().session(session));
-    EXPECT_EQ(confirmed.last >= batch, is_closed);
-    for (int i = 0; i < 700; ++i, run_for_ms(10)) cell->at(master).submit(next_node(10), [](const Reply&) {});
+TEST_P(SlowLinks, AnExpiredSessionIsNotConfirmedToAReplicaThatLagsButOthersAre) {
+  Confirmations confirmed;
+  start();
+  cell->at(follower).add_observer(&confirmed);
+  const SessionId expired(77), other(78);
+  ASSERT_TRUE(succeeds(follower, open_session(expired, 2000)));
+  ASSERT_TRUE(succeeds(follower, open_session(other, 20'000)));
+  shape(follower, megabits(2));
+  add_nodes(2, 1'000'000);
+  run_for_ms(3000);
+  ASSERT_FALSE(cell->at(master).state().session(expired));
+  const uint64_t first = cell->at(follower).touch(expired);
+  for (int i = 0; i < 8; ++i) {
+    const uint64_t batch = cell->at(follower).touch(other);
+    run_for_ms(500);
     EXPECT_GE(confirmed.last, batch);
-    cell->at(follower).remove_observer(&confirmed);
+    EXPECT_EQ(confirmed.unconfirmed, std::vector{expired});
+    EXPECT_TRUE(cell->at(follower).serving());
   }
+  EXPECT_LT(confirmed.last_for_all, first);
+  EXPECT_TRUE(within(3, [&] { return confirmed.last_for_all >= first; }));
+  EXPECT_FALSE(cell->at(follower).state().session(expired));
+  cell->at(follower).remove_observer(&confirmed);
+}
+
+TEST_P(SlowLinks, LeasesAreRenewedWhileTheLinkIsFullButNotByADeposedMaster) {
+  start();
+  for (const keys::Request::Body& body :
+       {keys::Request::Body(keys::AnnounceRequest{1, "http://a:1"}), keys::Request::Body(keys::GrantRequest{7, 2})}) {
+    ASSERT_TRUE(succeeds(master, {.body = state::KeysRequest{encode(keys::Request{keys::Caller::cell(), body})}}));
+  }
+  std::vector<int64_t> ttls;
+  const auto renew_at = [&](ReplicaId id) {
+    ttls.clear();
+    cell->at(id).renew_leases({7, 8}, [&ttls](std::span<const int64_t> got) { ttls.assign(got.begin(), got.end()); });
+    run_for_ms(500);
+    return ttls;
+  };
+  shape_all(megabits(2));
+  for (int i = 0; i < 2; ++i) cell->at(follower).submit(next_node(1'000'000), [](const Reply& /*reply*/) {});
+  for (int i = 0; i < 16; ++i) EXPECT_EQ(renew_at(i < 8 ? follower : master), (std::vector<int64_t>{2, 0}));
+
+  cell->world.host(master).pause();
+  cell->world.isolate(master.value);
+  run_for_ms(3000);
+  cell->world.host(master).resume();
+  EXPECT_TRUE(renew_at(master).empty());
+}
+
+TEST_P(SlowLinks, AReplicaThatIsCutOffWhileItLagsStillAdmitsReadOnlyClients) {
+  start();
+  shape(follower, megabits(2));
+  add_nodes(1, 1'000'000);
+  run_for_ms(1000);
+  cell->world.isolate(follower.value);
+  EXPECT_FALSE(within(30, [this] { return cell->at(follower).status().is_withdrawn; }));
 }
 
 TEST_P(SlowLinks, AReplicaThatFallsFarBehindStopsServingUntilItHasCaughtUp) {

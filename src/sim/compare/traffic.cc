@@ -58,6 +58,7 @@ TrafficMeter::Name TrafficMeter::name_of(ReplicaId from, ReplicaId to, BytesView
   const auto type = static_cast<uint8_t>(frame[1]);
   if (type == wire::peer::SnapshotRange::kType) return {.kind = "SnapshotRange", .background = false};
   if (type == wire::peer::SnapshotBusy::kType) return {.kind = "SnapshotBusy", .background = false};
+  if (*channel == env::Channel::signs && type > kNames.size()) return {.kind = "TouchesHeard", .background = true};
   return {.kind = std::string(kNames.at(type - 1u)), .background = *channel == env::Channel::signs};
 }
 

@@ -24,10 +24,32 @@ struct TouchesHeard {
   uint64_t number = 0;
 };
 
-using SignMessage = std::variant<Touches, TouchesHeard>;
+// The following messages go only to peers with env::kRenewsUrgently.
 
-Bytes encode(const Touches& message);
-Bytes encode(const TouchesHeard& message);
+// It acknowledges report `number`, except for the sessions that have ended or belong to another replica.
+struct TouchesPartlyHeard {
+  static constexpr uint8_t kType = 80;
+  uint64_t number = 0;
+  std::vector<SessionId> ignored;
+};
+
+// Asks the master to renew these etcd leases, ahead of the requests that are waiting.
+struct Renewals {
+  static constexpr uint8_t kType = 81;
+  uint64_t number = 0;
+  std::vector<int64_t> leases;
+};
+
+// It has the TTL of each lease of the Renewals with that number, or 0 for a lease that was not renewed.
+struct Renewed {
+  static constexpr uint8_t kType = 82;
+  uint64_t number = 0;
+  std::vector<int64_t> ttl_seconds;
+};
+
+using SignMessage = std::variant<Touches, TouchesHeard, TouchesPartlyHeard, Renewals, Renewed>;
+
+Bytes encode(const SignMessage& message);
 // Errors: unsupported (version), corrupt (anything else that is not a whole message of the channel).
 Result<SignMessage> decode_sign_message(BytesView frame);
 

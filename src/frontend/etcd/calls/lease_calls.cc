@@ -14,6 +14,10 @@ namespace {
 constexpr size_t kSortedLeasesMax = 1000;  // the master sorts a list by expiry in one step
 constexpr Duration kRenewalRetryPause = Duration::millis(50);
 constexpr size_t kRenewalRetriesPerTurn = 256;
+constexpr Duration kSlowRenewal = Duration::millis(300);
+constexpr Duration kSlowRenewalCheckInterval = Duration::millis(100);
+constexpr Duration kExpeditedTimeout = Duration::seconds(1);
+constexpr size_t kExpeditedMax = 1024;
 
 bool is_about_no_lease(const Cell::Answer& answer) {
   return answer && answer->code == keys::Code::lease_not_found;
@@ -113,16 +117,63 @@ void LeaseCalls::renew(Renewal renewal) {
   const keys::Caller caller =
       cell_.settings().keep_alive_needs_login ? cell_.lasting_caller(*renewal.call) : keys::Caller::cell();
   Bytes request = encode(keys::Request{caller, keys::RenewRequest{renewal.lease}});
-  cell_.ask(std::move(request), [this, renewal = std::move(renewal)](const Cell::Answer& answer) {
-    Call& call = *renewal.call;
+  const auto asked = std::make_shared<Renewal>(std::move(renewal));
+  submitted_.push_back({cell_.context().clock.now() + kSlowRenewal, asked});
+  check_for_slow_renewals_soon();
+  cell_.ask(std::move(request), [this, asked](const Cell::Answer& answer) {
+    if (asked->is_answered) return;
+    Call& call = *asked->call;
     const api::Status status = status_of(answer);
     const bool lacks_master = !answer && status.code == api::StatusCode::unavailable;
-    if (lacks_master && !call.start().needs_leader) return postpone(renewal);
-    --call.unanswered;
+    if (lacks_master && !call.start().needs_leader) return postpone(*asked);
     if (!status.ok() && !is_about_no_lease(answer)) return call.finish(status);
-    call.send(api::LeaseResponse{cell_.header(answer->revision), renewal.lease, answer->ttl_seconds});
-    end_if_answered(call);
+    respond(*asked, {cell_.header(answer->revision), asked->lease, answer->ttl_seconds});
   });
+}
+
+void LeaseCalls::respond(Renewal& renewal, const api::LeaseResponse& response) {
+  renewal.is_answered = true;
+  --renewal.call->unanswered;
+  renewal.call->send(response);
+  end_if_answered(*renewal.call);
+}
+
+void LeaseCalls::check_for_slow_renewals_soon() {
+  if (std::exchange(is_check_scheduled_, true)) return;
+  cell_.context().executor.schedule(kSlowRenewalCheckInterval, alive_.guard([this] {
+    is_check_scheduled_ = false;
+    expedite_slow_renewals();
+    if (!submitted_.empty()) check_for_slow_renewals_soon();
+  }));
+}
+
+void LeaseCalls::expedite_slow_renewals() {
+  const Instant now = cell_.context().clock.now();
+  if (now < expedited_until_ || cell_.context().replica.healing()) return;
+  std::vector<std::weak_ptr<Renewal>> slow;
+  std::vector<int64_t> leases;
+  for (; !submitted_.empty() && submitted_.front().is_slow_at <= now && slow.size() < kExpeditedMax;
+       submitted_.pop_front()) {
+    const auto renewal = submitted_.front().renewal.lock();
+    if (!renewal || renewal->is_answered || !renewal->call->is_open()) continue;
+    const bool is_permitted = !cell_.settings().keep_alive_needs_login ||
+                              cell_.keyspace().users().admit(cell_.lasting_caller(*renewal->call)) == keys::Code::ok;
+    if (!is_permitted) continue;
+    slow.push_back(renewal);
+    leases.push_back(renewal->lease);
+    submitted_.push_back({now + kSlowRenewal, renewal});
+  }
+  if (slow.empty()) return;
+  expedited_until_ = now + kExpeditedTimeout;
+  cell_.context().replica.renew_leases(
+      leases, alive_.guard([this, slow = std::move(slow)](std::span<const int64_t> ttl_seconds) {
+        expedited_until_ = Instant{0};
+        for (size_t i = 0; i < std::min(slow.size(), ttl_seconds.size()); ++i) {
+          const auto renewal = slow[i].lock();
+          if (!renewal || renewal->is_answered || ttl_seconds[i] == 0) continue;
+          respond(*renewal, {cell_.header(), renewal->lease, ttl_seconds[i]});
+        }
+      }));
 }
 
 void LeaseCalls::postpone(Renewal renewal) {

@@ -108,6 +108,14 @@ TEST_F(EtcdStrictLoginTest, AKeepAliveNeedsALogin) {
   EXPECT_EQ(ann.status(ann.call(Method::lease_keep_alive, api::LeaseId{1})), "etcdserver: user name is empty");
 }
 
+TEST_F(EtcdStrictLoginTest, ASlowKeepAliveNeedsALoginToo) {
+  world.replica.hold = true;
+  ann.call(Method::lease_keep_alive, api::LeaseId{1});
+  root.call(Method::lease_keep_alive, api::LeaseId{2});
+  world.executor.advance(Duration::millis(500));
+  EXPECT_THAT(world.replica.leases_to_renew, ::testing::ElementsAre(2));
+}
+
 TEST_F(EtcdStrictLoginTest, OpenStreamsSurviveANewPasswordButNotTheirUser) {
   log_in(ann, "ann", "hers");
   ann.call(Method::lease_grant, api::LeaseGrantRequest{.ttl = 100, .id = 1});

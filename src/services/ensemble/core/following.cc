@@ -170,7 +170,7 @@ Result<> Following::take(const Synced&) {
 Result<> Following::take(const Revalidated& news) {
   if (news.session == SessionId()) {
     is_confirming_ = false;
-    for (replica::ReplicaObserver* observer : state_.observers()) observer->on_touches_confirmed(next_batch_ - 1);
+    for (replica::ReplicaObserver* observer : state_.observers()) observer->on_touches_confirmed(next_batch_ - 1, {});
     return {};
   }
   const auto code = news.valid ? state::Code::ok : state::Code::session_expired;

@@ -28,6 +28,7 @@ class Overlay final : public View {
   std::optional<Entry> find(BytesView key) const;
   // 0: there is no such lease.
   int64_t ttl_seconds(int64_t lease) const;
+  bool has_pending_lease(int64_t lease) const { return leases_.contains(lease); }
   std::vector<int64_t> leases() const;
   // As any_of, for the keys of a lease.
   std::optional<bool> any_key_of(int64_t lease, Searches::Progress at, absl::FunctionRef<bool(BytesView)> test) const;

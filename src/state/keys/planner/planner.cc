@@ -202,6 +202,7 @@ Planner::Planned Planner::plan(const RenewRequest& renew) {
   if (ttl_seconds != 0 && (context_.clock == nullptr || context_.clock->renew(renew.lease))) {
     // The client is answered only when no later master can use the checkpoint any more.
     if (checkpointed_.erase(renew.lease) > 0 && !CONCLAVE_PLANT(renewal_keeps_checkpoint)) {
+      overlay_.grant_lease(renew.lease, ttl_seconds);  // The lease is pending until this fact is applied.
       return CheckpointFact{{{.lease = renew.lease, .seconds_left = 0}}};
     }
     return std::unexpected(Verdict{.revision = overlay_.revision(), .ttl_seconds = ttl_seconds});
@@ -211,6 +212,11 @@ Planner::Planned Planner::plan(const RenewRequest& renew) {
     return std::unexpected(Verdict{.revision = keyspace_.revision(), .ttl_seconds = applied->second.ttl_seconds});
   }
   return refuse(Code::lease_not_found);
+}
+
+int64_t Planner::renew_settled(int64_t lease, LeaseClock& clock) const {
+  const bool is_settled = !overlay_.has_pending_lease(lease) && !checkpointed_.contains(lease);
+  return is_settled && clock.renew(lease) ? overlay_.ttl_seconds(lease) : 0;
 }
 
 Planner::Planned Planner::plan(const TimeLeftRequest& asked) {

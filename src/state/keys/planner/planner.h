@@ -42,6 +42,8 @@ class Planner {
   bool is_unfinished() const { return is_unfinished_; }
   // The name of the quota for which the last request was refused. Empty: it was not.
   std::string_view exceeded_quota() const { return exceeded_quota_; }
+  // Renews a lease that has no checkpoint and no unapplied fact, and returns its TTL. Otherwise it returns 0.
+  int64_t renew_settled(int64_t lease, LeaseClock& clock) const;
   // The facts up to this one are applied.
   void on_applied(uint64_t stamp) {
     overlay_.drop_through(stamp);

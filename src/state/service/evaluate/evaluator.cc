@@ -466,6 +466,10 @@ std::variant<Transaction, Refusal, NotAdmitted> Evaluator::evaluate(const Reques
   return std::visit([&](const auto& op) { return impl_->evaluate_one(op, planner, std::move(txn)); }, request.body);
 }
 
+int64_t Evaluator::renew_settled_lease(int64_t lease, keys::LeaseClock& clock) const {
+  return impl_->keys_planner.renew_settled(lease, clock);
+}
+
 void Evaluator::on_applied(Zxid zxid) {
   impl_->overlay.drop_through(zxid);
   impl_->keys_planner.on_applied(zxid.value);

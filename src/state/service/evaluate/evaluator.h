@@ -101,6 +101,10 @@ class Evaluator {
   std::variant<Transaction, Refusal, NotAdmitted> evaluate(const Request& request, const EvaluateContext& context);
   void evaluate(const Request&&, const EvaluateContext&) = delete;  // the transaction would point to what is gone
 
+  // Renews an etcd lease and returns its TTL, if that needs no transaction and depends on none that is unapplied.
+  // Otherwise it returns 0. It may be called while a request is unfinished.
+  int64_t renew_settled_lease(int64_t lease, keys::LeaseClock& clock) const;
+
   // Call after service.apply of one of our transactions: its overlay records are dropped.
   void on_applied(Zxid zxid);
   // Drops the records that on_applied() has left of a large transaction. Call it regularly.
