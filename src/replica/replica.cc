@@ -116,10 +116,12 @@ Replica::Replica(const env::World& world, Options options, ReplicaOnDisk recover
       digests_(world_, options_, *service_, driver_, roster_, transfer_, healing_),
       ranks_(static_cast<uint32_t>(options_.rank), options_.rank_wait),
       departure_(world_, options_, driver_, roster_, ranks_, progress_, requests_),
-      signs_(world_, options_, *service_, deadlines_, requests_, driver_, turns_,
-             [this](uint64_t batch, std::span<const SessionId> except) {
-               for (ReplicaObserver* observer : observers_) observer->on_touches_confirmed(batch, except);
-             }),
+      signs_(
+          world_, options_, *service_, deadlines_, driver_, turns_,
+          [this](int64_t lease) { return requests_.renew_settled_lease(lease); },
+          [this](uint64_t batch, std::span<const SessionId> except) {
+            for (ReplicaObserver* observer : observers_) observer->on_touches_confirmed(batch, except);
+          }),
       serving_(world_.clock, options_, roster_, signs_, requests_,
                [this](bool serving) {
                  if (serving) roster_.on_serving();

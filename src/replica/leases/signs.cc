@@ -100,9 +100,9 @@ void Signs::on_message(ReplicaId from, const wire::peer::Touches& touches) {
 }
 
 void Signs::on_message(ReplicaId from, const wire::peer::Renewals& renewals) {
-  if (!requests_.leads()) return;
+  if (!deadlines_.running()) return;
   wire::peer::Renewed renewed{.number = renewals.number, .ttl_seconds = {}};
-  for (const int64_t lease : renewals.leases) renewed.ttl_seconds.push_back(requests_.renew_settled_lease(lease));
+  for (const int64_t lease : renewals.leases) renewed.ttl_seconds.push_back(renew_lease_(lease));
   received_[{from, wire::peer::Renewals::kType}] = std::move(renewed);
 }
 

@@ -23,25 +23,27 @@
 #include "replica/leases/life_signs.h"
 #include "replica/log/driver.h"
 #include "replica/options.h"
-#include "replica/requests/requests.h"
+#include "replica/replica_port.h"
 #include "replica/turns.h"
 
 namespace conclave::replica {
 
 class Signs final : public env::PeerReceiver {
  public:
+  // It works as state::Evaluator::renew_settled_lease, and is called only at the master.
+  using RenewLease = std::function<int64_t(int64_t lease)>;
   // It gets the arguments of ReplicaObserver::on_touches_confirmed, with rising numbers.
   using Confirmed = std::function<void(uint64_t number, std::span<const SessionId> except)>;
 
-  Signs(env::World& world, const Options& options, const state::Service& service, Deadlines& deadlines,
-        Requests& requests, Driver& driver, Turns& turns, Confirmed on_confirmed)
+  Signs(env::World& world, const Options& options, const state::Service& service, Deadlines& deadlines, Driver& driver,
+        Turns& turns, RenewLease renew_lease, Confirmed on_confirmed)
       : world_(world),
         self_(options.consensus.self),
         service_(service),
         deadlines_(deadlines),
-        requests_(requests),
         driver_(driver),
         turns_(turns),
+        renew_lease_(std::move(renew_lease)),
         on_confirmed_(std::move(on_confirmed)),
         unheard_(world.entropy.u64() >> 1) {}
 
@@ -88,9 +90,9 @@ class Signs final : public env::PeerReceiver {
   const ReplicaId self_;
   const state::Service& service_;
   Deadlines& deadlines_;
-  Requests& requests_;
   Driver& driver_;
   Turns& turns_;
+  const RenewLease renew_lease_;
   const Confirmed on_confirmed_;
   LifeSigns unheard_;
   uint64_t confirmed_ = 0;
