@@ -73,7 +73,7 @@ class SendWindow {
   Duration round_trip_{0};
   Duration shortest_trip_{0};
   Duration longer_path_{0};
-  std::array<Duration, 3> recent_trips_{};  // the shortest one between each two probes, and the newest comes last
+  std::array<Duration, 3> recent_trips_{};  // Each is the shortest between two probes. The newest comes last.
   bool has_trip_ = false;
   bool is_draining_ = true;  // Nothing is sent until the link is empty.
   bool is_probing_ = false;  // The oldest mark was sent into an empty link.

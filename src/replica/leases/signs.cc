@@ -91,7 +91,7 @@ void Signs::on_message(ReplicaId from, const wire::peer::Touches& touches) {
     if (!deadlines_.touch(from, session)) partly.ignored.push_back(session);
   }
   wire::peer::SignMessage& answer = received_[{from, wire::peer::Touches::kType}];
-  // An earlier release gets its acknowledgements in order with the log.
+  // The link to an earlier release has one lane, so the acknowledgement cannot overtake the entries that were sent.
   if (partly.ignored.empty() || !renews_urgently(from)) {
     answer = wire::peer::TouchesHeard{.number = touches.number};
   } else {

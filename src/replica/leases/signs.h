@@ -99,8 +99,8 @@ class Signs final : public env::PeerReceiver {
   uint64_t last_early_report_ = 0;
   bool is_urgent_ = false;
   Instant mastership_changed_at_{INT64_MIN};
-  uint64_t last_renewals_ =
-      unheard_.next_number();  // It is random, so that an answer to an earlier process is ignored.
+  // It starts at a random number, so that an answer to an earlier process is ignored.
+  uint64_t last_renewals_ = unheard_.next_number();
   LeasesRenewed on_renewed_;
   // At the master, these answers wait for the next read barrier, and for the one in flight.
   Answers received_, confirming_;
