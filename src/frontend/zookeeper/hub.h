@@ -50,7 +50,7 @@ struct Hub {
   RefusalLog refusals{};
   Alive alive{};
   uint64_t confirmed_batch = 0;                   // of heartbeats (ReplicaPort::touch)
-  std::vector<SessionId> unconfirmed_sessions{};  // That batch does not count for these. They are sorted.
+  std::vector<SessionId> unconfirmed_sessions{};  // The master has ignored their heartbeats. The list is sorted.
   size_t throttled_bytes = 0;                     // of the requests that wait for their tenants
   bool leads = false;                             // this replica is the master
   int64_t trace_mask = 306;                       // as stmk says, and before that as ZooKeeper's; nothing goes by it
