@@ -61,7 +61,9 @@ class Files {
   // Makes creates, renames and removes in the directory durable. Without it they may vanish in a crash.
   virtual Result<> sync_directory(std::string_view directory) = 0;
   // Takes the exclusive lock on the data directory; fails if another process holds it. Held until *this dies.
+  // A further call checks that it is still held, and fails with not_found if the directory was moved or deleted.
   virtual Result<> lock() = 0;
+  // Returns 0 if no file can be created, because the file system has no free inodes.
   virtual Result<uint64_t> free_bytes() = 0;
 };
 

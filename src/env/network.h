@@ -77,6 +77,8 @@ class Listener {
  public:
   virtual ~Listener() = default;  // stops listening
   virtual Address local() const = 0;
+  // Lets it accept a few more connections than other listeners when file descriptors run out.
+  virtual void admit_operators() {}
 };
 
 // Single packets, for what is worth nothing when it comes late: they wait neither for each other nor for the network,

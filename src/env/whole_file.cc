@@ -14,6 +14,14 @@ Result<> write_whole(Files& files, std::string_view name, BytesView bytes) {
   return put_in_place(files, fresh, name);
 }
 
+Result<std::unique_ptr<File>> create_with_directory(Files& files, std::string_view name) {
+  auto file = files.open(name, Files::Open::create_or_truncate);
+  if (file || file.error().kind != ErrorKind::not_found) return file;
+  if (auto made = files.make_directory(name.substr(0, name.find('/'))); !made) return std::unexpected(made.error());
+  if (auto synced = files.sync_directory(""); !synced) return std::unexpected(synced.error());
+  return files.open(name, Files::Open::create_or_truncate);
+}
+
 Result<> put_in_place(Files& files, std::string_view written, std::string_view name) {
   if (auto renamed = files.rename(written, name); !renamed) return renamed;
   const size_t slash = name.find('/');

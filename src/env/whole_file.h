@@ -4,6 +4,7 @@
 // the same file begins it anew. Blocking, like Files.
 #pragma once
 
+#include <memory>
 #include <string_view>
 
 #include "base/bytes.h"
@@ -14,6 +15,9 @@ namespace conclave::env {
 
 // `bytes` is the content of `name`, which need not be there yet. Meanwhile they are in NAME.new.
 Result<> write_whole(Files& files, std::string_view name, BytesView bytes);
+
+// Creates or truncates the file DIRECTORY/NAME. If somebody has deleted the directory, that is created again too.
+Result<std::unique_ptr<File>> create_with_directory(Files& files, std::string_view name);
 
 // The last two steps, for a file that is written piece by piece: `written`, which is complete and synced, takes the
 // name `name` in the same directory.

@@ -38,7 +38,8 @@ Finding space_advice(const Problem& problem, const CellReport& cell) {
   }
   return {"disk", has_refused, text + (has_refused ? "; writes were refused in the last minute" : ""),
           "Free disk space or enlarge the disk, or delete data. Do not delete the replica's own files. It needs ten "
-          "times the size of the data plus 1 GB, and no restart."};
+          "times the size of the data plus 1 GB, and no restart. If `df` shows free space, check the free inodes with "
+          "`df -i`, any quota, and storage.disk_bytes."};
 }
 
 std::string member_name(const Problem& problem) {
@@ -82,9 +83,32 @@ const admin::Member& link_of(const Problem& problem) {
   return *problem.report->status.find(problem.peer);
 }
 
+std::string with_detail(const std::string& summary, const std::string& detail) {
+  return detail.empty() ? summary : summary + ": " + detail;
+}
+
 Finding advice_by_cause(const Problem& problem, const CellReport& cell) {
   const std::string summary = summary_of(problem);
+  const admin::ReplicaStatus unknown;
+  const admin::ReplicaStatus& own = problem.report != nullptr ? problem.report->status : unknown;
   switch (problem.cause) {
+    case Cause::disk_error:
+      return {"disk", !cell.healthy(), with_detail(summary, own.disk.error),
+              "Check the kernel log, whether the file system is read-only, the permissions of the data directory, and "
+              "the limit on open files. The replica returns by itself when it can write again. If the disk is broken, "
+              "run `conclave member replace`."};
+    case Cause::files_missing:
+      return {"disk", false, with_detail(summary, own.disk.loss),
+              "Do not restart the replica, and stop whatever deletes its files. It writes them again from memory, and "
+              "this warning ends a minute later. If its directory was moved, move it back. If the directory itself was "
+              "deleted, run `conclave member replace`."};
+    case Cause::certificate_refused:
+      return {"certificate", false, with_detail(summary, why_certificate_is_refused(*problem.report, cell)),
+              "Do not restart any replica. Install a certificate that all replicas trust, or add its CA to "
+              "tls.peer_authorities or tls.authorities everywhere. The servers reload these files without a restart."};
+    case Cause::unusable_file:
+      return {"files", false, with_detail(summary, own.unusable_file),
+              "Correct the file before you restart the replica. Until then, it uses the previous contents."};
     case Cause::disk_stalled:
       return {"disk", !cell.healthy(), summary + ": its syncs do not complete in time",
               "Check the disk and the kernel log. The replica returns by itself when the disk responds. If the disk is "

@@ -5,8 +5,9 @@
 
 namespace conclave::health {
 
-// The more urgent ones come first.
+// The more urgent ones come first. The first three are failures of a disk.
 enum class Cause : uint8_t {
+  disk_error,
   disk_stalled,
   disk_full,
   not_applying,
@@ -14,6 +15,8 @@ enum class Cause : uint8_t {
   old_release,
   foreign_data,
   lost_disk,
+  files_missing,
+  certificate_refused,
   waiting,
   name_resolution,
   link_stalls,
@@ -23,6 +26,7 @@ enum class Cause : uint8_t {
   link_slow,
   behind,
   damaged_log,
+  unusable_file,
   memory_low,
   disk_low,
   connections_full,

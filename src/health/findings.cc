@@ -12,6 +12,7 @@ namespace {
 
 using admin::Member;
 
+constexpr int64_t kClockSkewMsMax = 1000;
 constexpr int64_t kDaySeconds = 86'400;
 constexpr int64_t kBackupDelaySecondsMax = 3600, kArchiveAgeSecondsMax = 900;
 
@@ -44,6 +45,7 @@ class Checks {
     check_service(&admin::Services::has_etcd, "etcd.port");
     check_service(&admin::Services::has_super_user, "a super user (clients.super_digest or login.super_users)");
     check_versions();
+    check_clocks();
     check_backups();
     std::ranges::stable_partition(findings_, &Finding::is_critical);
     return std::move(findings_);
@@ -60,12 +62,51 @@ class Checks {
   void check_master() {
     if (has_quorum()) return check_members(cell_.master()->status);
     if (cell_.healthy() && cell_.master() != nullptr) return;  // check_replica reports that it permits no checks.
-    const bool none_answers = std::ranges::count(cell_.replicas, Reach::answered, &ReplicaReport::reach) == 0;
+    const auto is_of_disk = [](const Problem& problem) { return problem.cause <= Cause::disk_full; };
     add(cell_.healthy() ? "unchecked" : "master", !cell_.healthy(), cell_.verdict_with_causes(),
-        none_answers || cell_.healthy()
+        !cell_.has_answer() || cell_.healthy()
             ? "Check --servers and the TLS options, and that the replicas are running."
+        : std::ranges::any_of(problems_of(cell_), is_of_disk)
+            ? "Fix the disks that the other findings name, and start any stopped voters. The cell then continues by "
+              "itself."
             : "Start the stopped voters, and check that they can reach each other's peer ports. If most disks are "
               "lost, use `conclave recover`.");
+  }
+
+  // A member that does not answer may have been named by any address, so only the number of silent servers tells.
+  void check_strangers(const admin::ReplicaStatus& master) {
+    const auto has_no_report = [this](const Member& member) { return cell_.find(member.id) == nullptr; };
+    const auto is_silent = [](const ReplicaReport& replica) { return !replica.status.id && !replica.works(); };
+    if (master.members.empty()) return;
+    const bool has_silent_stranger =
+        std::ranges::count_if(cell_.replicas, is_silent) > std::ranges::count_if(master.members, has_no_report);
+    for (const ReplicaReport& replica : cell_.replicas) {
+      const auto is_at_address = [&](const Member& member) { return member.client == replica.address; };
+      if (replica.status.id && master.find(replica.status.id) == nullptr) {
+        add("member", false, fmt::format("{} is not a member of this cell", replica.name()),
+            "Add it with `conclave member add`; a line in the configuration files does not add a member. If it was "
+            "removed, stop it.");
+      } else if (has_silent_stranger && is_silent(replica) && std::ranges::none_of(master.members, is_at_address)) {
+        add("unchecked", false, fmt::format("{} could not be checked: {}", replica.name(), replica.problem()),
+            "Correct --servers. If the server should be a member, start it and add it with `conclave member add`.");
+      }
+    }
+  }
+
+  void check_clocks() {
+    const ReplicaReport *fastest = nullptr, *slowest = nullptr;
+    for (const ReplicaReport& replica : cell_.replicas) {
+      if (!replica.clock) continue;
+      if (fastest == nullptr || replica.clock->min_ms > fastest->clock->min_ms) fastest = &replica;
+      if (slowest == nullptr || replica.clock->max_ms < slowest->clock->max_ms) slowest = &replica;
+    }
+    const int64_t skew_ms = fastest == nullptr ? 0 : fastest->clock->min_ms - slowest->clock->max_ms;
+    if (skew_ms <= kClockSkewMsMax) return;
+    add("clock", false,
+        fmt::format("clock skew: the clock of {} is at least {} ahead of that of {}", fastest->name(),
+                    age_text(skew_ms / 1000), slowest->name()),
+        "Synchronize the clocks with NTP. They determine node timestamps, when TTL nodes expire, and the times in "
+        "backups.");
   }
 
   void check_members(const admin::ReplicaStatus& master) {
@@ -75,6 +116,7 @@ class Checks {
           fmt::format("the cell has {} voters, which tolerate no more failures than {}", voters, voters - 1),
           "Add a voter or a witness with `conclave member add`, or remove a voter.");
     }
+    check_strangers(master);
     if (master.role == admin::Role::standalone) return;
     if (!master.lists_followers) {
       if (up == voters) return;

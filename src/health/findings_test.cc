@@ -8,6 +8,7 @@
 
 #include "health/four_letter.h"
 #include "health/problems.h"
+#include "health/readiness.h"
 #include "health/roll.h"
 #include "health/testing/reports.h"
 #include "health/verdict.h"
@@ -196,6 +197,40 @@ TEST_F(DoctorTest, ReplicasOfTwoCellsAreNotCompared) {
   figures(1)["cell_identity"] = "a";
   figures(2)["cell_identity"] = "b";
   EXPECT_THAT(findings(), ElementsAre("critical master: the replicas belong to different cells"));
+}
+
+std::vector<Finding> findings_of(const CellReport& cell, std::string_view check) {
+  std::vector<Finding> found = diagnose(cell, 0);
+  std::erase_if(found, [check](const Finding& one) { return one.check != check; });
+  return found;
+}
+
+TEST(Doctor, ReportsClockSkewBeyondTheTimeOfTheRequests) {
+  CellReport cell = TestReports(3).all();
+  for (ReplicaReport& one : cell.replicas) one.status.clock_ms = one.status.id == 2 ? 13'000 : 10'000;
+  for (ReplicaReport& one : cell.replicas) one.compare_clocks(8'000, 10'000);
+  EXPECT_THAT(findings_of(cell, "clock"), IsEmpty());
+  for (ReplicaReport& one : cell.replicas) one.compare_clocks(9'900, 10'000);
+  EXPECT_THAT(findings_of(cell, "clock").at(0).problem, StartsWith("clock skew: the clock of replica 2"));
+}
+
+TEST(Doctor, ReportsGivenServersThatAreNotMembers) {
+  TestReports reports(3);
+  reports.stop(3);
+  CellReport cell = reports.all();
+  cell.replicas.push_back({{"alias", 2181}, Reach::unreachable, "not reachable"});
+  EXPECT_THAT(findings_of(cell, "unchecked"), IsEmpty()) << "it may be the member that is down";
+  cell.replicas.push_back({{"other", 2181}, Reach::unreachable, "not reachable"});
+  EXPECT_EQ(findings_of(cell, "unchecked").size(), 2U);
+  cell.replicas.push_back({.address = {"h4", 2181}, .status = {.id = 4}});
+  EXPECT_EQ(findings_of(cell, "member").front().problem, "replica 4 (h4:2181) is not a member of this cell");
+}
+
+TEST(Doctor, DoesNotAdviseRecoveryWhileDisksHang) {
+  TestReports reports(3);
+  for (const int id : {1, 2, 3}) reports.fail(id, admin::Ailment::disk_stalled);
+  EXPECT_THAT(findings_of(reports.all(), "master").at(0).fix, StartsWith("Fix the disks"));
+  EXPECT_EQ(CellReport({{{"h", 2181}, Reach::unreachable}}).verdict(), "no replica could be queried");
 }
 
 }  // namespace

@@ -18,6 +18,14 @@ struct CauseWords {
 
 CauseWords words_of(Cause cause) {
   switch (cause) {
+    case Cause::disk_error:
+      return {"disk_error", "{0} has a disk error"};
+    case Cause::files_missing:
+      return {"files_missing", "{0} has lost files of its data directory"};
+    case Cause::certificate_refused:
+      return {"certificate_refused", "the peers of {0} would refuse its certificate"};
+    case Cause::unusable_file:
+      return {"unusable_file", "{0} could not start again with its changed files"};
     case Cause::disk_stalled:
       return {"disk_stalled", "{0} has a stalled disk"};
     case Cause::disk_full:
@@ -108,6 +116,15 @@ class ProblemList {
     }
   }
 
+  // These may be the reason why a replica does not serve.
+  void check_files(const ReplicaReport& report, const CellReport& cell) {
+    const Seat seat{.report = &report};
+    if (!report.status.disk.error.empty()) add(Cause::disk_error, seat);
+    if (!report.status.disk.loss.empty()) add(Cause::files_missing, seat);
+    if (!why_certificate_is_refused(report, cell).empty()) add(Cause::certificate_refused, seat);
+    if (!report.status.unusable_file.empty()) add(Cause::unusable_file, seat);
+  }
+
   void check_replica(const ReplicaReport& report) {
     const Seat seat{.report = &report};
     const admin::ReplicaStatus& status = report.status;
@@ -150,9 +167,23 @@ std::vector<Problem> problems_of(const CellReport& cell) {
   for (const Seat& seat : roll) list.check_member(seat, roll);
   for (const ReplicaReport& replica : cell.replicas) {
     list.check_links(replica);
+    list.check_files(replica, cell);
     if (replica.works()) list.check_replica(replica);
   }
   return std::move(list).sorted();
+}
+
+std::string why_certificate_is_refused(const ReplicaReport& report, const CellReport& cell) {
+  const admin::PeerTrust& own = report.status.peer_trust;
+  if (!own.refusal.empty() || own.issuers.empty()) return own.refusal;
+  bool is_trusted_by_peer = false;
+  for (const ReplicaReport& peer : cell.replicas) {
+    const std::vector<std::string>& trusted = peer.status.peer_trust.trusted;
+    if (peer.status.id == report.status.id || trusted.empty()) continue;
+    is_trusted_by_peer = std::ranges::find_first_of(own.issuers, trusted) != own.issuers.end();
+    if (!is_trusted_by_peer) return fmt::format("{} does not trust the CA that has issued it", peer.name());
+  }
+  return own.has_unknown_issuer && !is_trusted_by_peer ? "it was not issued by a trusted CA" : "";
 }
 
 std::string_view name_of(Cause cause) {

@@ -24,6 +24,9 @@ struct Problem {
 // Returns the most urgent problem first. Consequences are left out, such as the links of a replica that is down.
 std::vector<Problem> problems_of(const CellReport& cell);
 
+// Explains why a peer would refuse a new connection of this replica, or returns an empty text.
+std::string why_certificate_is_refused(const ReplicaReport& report, const CellReport& cell);
+
 std::string_view name_of(Cause cause);
 // Returns a clause such as "replica 2 has a stalled disk".
 std::string summary_of(const Problem& problem);

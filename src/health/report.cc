@@ -26,6 +26,7 @@ std::string ReplicaReport::problem() const {
                        status.integrity.reason, status.integrity.healing_waits_for);
   }
   if (status.has_failed()) return fmt::format("not serving because it {}", failure_text(status.progress()->ailment));
+  if (status.master && !status.waiting && status.is_catching_up) return "it is catching up with its master";
   if (status.master && !status.waiting) return "it is behind its master, or the master does not hear it";
   return "reachable, knows no master" + (status.waiting ? ": " + status.waiting.text : "");
 }
@@ -55,6 +56,10 @@ const ReplicaReport* CellReport::master() const {
 const ReplicaReport* CellReport::find(int64_t id) const {
   const auto found = std::ranges::find(replicas, id, [](const ReplicaReport& one) { return one.status.id; });
   return found == replicas.end() ? nullptr : &*found;
+}
+
+bool CellReport::has_answer() const {
+  return std::ranges::count(replicas, Reach::answered, &ReplicaReport::reach) > 0;
 }
 
 bool CellReport::spans_cells() const {
@@ -91,6 +96,7 @@ bool CellReport::healthy() const {
 std::string CellReport::verdict() const {
   if (spans_cells())
     return "these replicas belong to different cells: --wide shows the identity of each replica's cell";
+  if (!has_answer()) return "no replica could be queried";
   const auto leading = leaders();
   if (leading.empty())
     return master_elsewhere ? "there is a master, but it is not among the queried replicas" : "no master";
@@ -107,8 +113,7 @@ std::string CellReport::verdict() const {
 }
 
 std::string CellReport::verdict_with_causes() const {
-  const bool none_answers = std::ranges::count(replicas, Reach::answered, &ReplicaReport::reach) == 0;
-  std::string text = none_answers ? "no replica could be queried" : verdict();
+  std::string text = verdict();
   for (const ReplicaReport& replica : replicas) {
     if (!replica.works()) text += fmt::format("; {}: {}", replica.name(), replica.problem());
   }
@@ -142,6 +147,10 @@ std::string_view failure_text(admin::Ailment ailment) {
       return "has a stalled disk";
     case admin::Ailment::disk_full:
       return "has a full disk";
+    case admin::Ailment::disk_error:
+      return "cannot write to its disk";
+    case admin::Ailment::files_missing:
+      return "has lost files of its data directory";
     case admin::Ailment::not_applying:
     case admin::Ailment::other:
       break;

@@ -28,6 +28,18 @@ struct ReplicaReport {
   admin::ReplicaStatus status = {};
   // The lines of `mntr` and `cell`, without their prefixes. They are only for display.
   std::map<std::string, std::string, std::less<>> figures = {};
+  // Its clock is ahead of the asker's by a time in this range, whose width is the duration of the request.
+  struct ClockOffset {
+    int64_t min_ms = 0;
+    int64_t max_ms = 0;
+  };
+  std::optional<ClockOffset> clock = {};
+
+  void compare_clocks(int64_t asked_ms, int64_t answered_ms) {
+    constexpr int64_t kPlausibleMs = int64_t{1} << 60;
+    if (status.clock_ms > -kPlausibleMs && status.clock_ms < kPlausibleMs)
+      clock = ClockOffset{*status.clock_ms - answered_ms, *status.clock_ms - asked_ms};
+  }
 
   bool is_foreign() const { return reach == Reach::foreign; }
   bool serves() const { return status.serves; }
@@ -61,6 +73,7 @@ struct CellReport {
   const ReplicaReport* master() const;
   // Returns null if that replica has not answered.
   const ReplicaReport* find(int64_t id) const;
+  bool has_answer() const;
   // Returns true if the replicas with a role report more than one cell identity.
   bool spans_cells() const;
   // One master, and it or we see a majority of the cell.

@@ -25,6 +25,8 @@ std::optional<Cause> failure_of(const Seat& seat, const std::vector<Seat>& roll,
   if (member.link == admin::Link::too_old) return Cause::old_release;
   if (member.link == admin::Link::foreign) return Cause::foreign_data;
   if (member.has_lost_disk) return Cause::lost_disk;
+  // It would not come back from a restart.
+  if (seat.progress != nullptr && seat.progress->ailment == admin::Ailment::files_missing) return Cause::files_missing;
   if (seat.progress != nullptr && seat.progress->has_failed) return cause_of(seat.progress->ailment);
   if (const auto own = seat.report == nullptr ? std::nullopt : own_failure(seat.report->status)) return own;
   if (member.id == lister.id) return std::nullopt;
@@ -35,7 +37,7 @@ std::optional<Cause> failure_of(const Seat& seat, const std::vector<Seat>& roll,
     const auto is_cut_master = [&](const Seat& other) { return other.member->id == lister.id && is_cut(other, seat); };
     return std::ranges::any_of(roll, is_cut_master) ? Cause::link_down : Cause::unreachable;
   }
-  if (member.is_behind) return Cause::behind;
+  if (member.is_behind || (seat.report != nullptr && seat.report->status.is_catching_up)) return Cause::behind;
   return seat.report != nullptr && !seat.report->works() ? std::optional(Cause::not_serving) : std::nullopt;
 }
 
@@ -68,6 +70,10 @@ Cause cause_of(admin::Ailment ailment) {
       return Cause::disk_stalled;
     case admin::Ailment::disk_full:
       return Cause::disk_full;
+    case admin::Ailment::disk_error:
+      return Cause::disk_error;
+    case admin::Ailment::files_missing:
+      return Cause::files_missing;
     case admin::Ailment::not_applying:
     case admin::Ailment::other:
       break;

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 #include <functional>
 
+#include "health/advice.h"
 #include "health/problems.h"
 #include "health/roll.h"
 
@@ -28,10 +29,88 @@ std::vector<int64_t> reaches_of(std::vector<Seat> roll) {
   return reaches;
 }
 
-int64_t left_without(std::vector<Seat> roll, int64_t id) {
+int64_t left_without(std::vector<Seat> roll, std::optional<int64_t> id) {
   std::erase_if(roll, [id](const Seat& seat) { return seat.member->id == id; });
   const std::vector<int64_t> reaches = reaches_of(std::move(roll));
   return reaches.empty() ? 0 : reaches.front();
+}
+
+// Returns whether this replica is the only healthy one with a property. One that does not report is assumed to have it.
+bool is_only_one(const std::vector<Seat>& roll, int64_t id, const std::function<bool(const Seat&)>& has_property) {
+  const auto has_it = [&](const Seat& seat) { return !seat.failure && !seat.member->witness && has_property(seat); };
+  const auto own = std::ranges::find_if(roll, has_it);
+  return own != roll.end() && own->member->id == id && own->progress != nullptr &&
+         std::ranges::count_if(roll, has_it) == 1;
+}
+
+const admin::ReplicaStatus* full_status_of(const Seat& seat) {
+  return seat.report != nullptr && seat.report->status.detail >= admin::Detail::progress ? &seat.report->status
+                                                                                         : nullptr;
+}
+
+std::string why_writes_need(std::vector<Seat> roll, const admin::ReplicaStatus& master, int64_t id) {
+  for (Seat& seat : roll) {
+    const admin::ReplicaStatus* const status = full_status_of(seat);
+    if (status == nullptr || seat.failure || !seat.member->voter || seat.member->witness) continue;
+    if (master.id == id && !master.memory.is_full() && status->memory.is_full()) {
+      return fmt::format("replica {} could become the master, and would refuse writes for lack of memory",
+                         seat.member->id);
+    }
+    if (status->disk.data_bytes_max.value_or(UINT64_MAX) <= master.memory.bytes) seat.failure = Cause::disk_low;
+  }
+  const bool is_needed = left_without(roll, {}) >= majority_of(roll) && left_without(roll, id) < majority_of(roll);
+  return is_needed ? "the cell would refuse writes, because no quorum of the other voters has enough disk space" : "";
+}
+
+std::string why_roll_needs(const std::vector<Seat>& roll, const admin::ReplicaStatus& master, int64_t id,
+                           const std::string& reasons) {
+  if (const int64_t left = left_without(roll, id); master.find(id)->voter && left < majority_of(roll)) {
+    return fmt::format("a quorum needs {} healthy and connected voters, and {} would be left{}", majority_of(roll),
+                       left, reasons);
+  }
+  const auto serves_locks = [](const Seat& seat) {
+    return seat.member->voter && (seat.progress == nullptr || seat.progress->serves_locks);
+  };
+  const auto serves_etcd = [id](const Seat& seat) {
+    return full_status_of(seat) == nullptr ? seat.member->id != id : full_status_of(seat)->services.has_etcd;
+  };
+  const auto admits_clients = [id](const Seat& seat) {
+    const admin::ReplicaStatus* const status = full_status_of(seat);
+    return status == nullptr ? seat.member->id != id : !status->services.refuses_connections;
+  };
+  if (is_only_one(roll, id, serves_locks)) return "no other healthy voter serves the lock service";
+  if (is_only_one(roll, id, serves_etcd)) return "no other healthy replica serves the etcd API";
+  if (is_only_one(roll, id, admits_clients)) return "all other healthy replicas refuse new connections";
+  return why_writes_need(roll, master, id);
+}
+
+std::string other_problems_text(const CellReport& cell, int64_t id) {
+  std::string text;
+  for (const Problem& problem : problems_of(cell)) {
+    if (problem.replica != id || problem.peer) text += "; " + summary_of(problem);
+  }
+  return text;
+}
+
+// Connections that are open hide a bad certificate or name, and a restart needs new ones.
+std::string why_it_cannot_rejoin(const CellReport& cell, int64_t id) {
+  constexpr uint64_t kRestartBytes = 64 << 10;
+  const ReplicaReport* const own = cell.find(id);
+  if (own == nullptr) return {};  // It has stopped already.
+  for (const Problem& problem : problems_of(cell)) {
+    const auto is_up = [&](std::optional<int64_t> member) {
+      return own->status.find(member) != nullptr && own->status.find(member)->link == admin::Link::up;
+    };
+    const bool lacks_files = problem.cause == Cause::disk_error || problem.cause == Cause::files_missing ||
+                             problem.cause == Cause::unusable_file ||
+                             (problem.cause == Cause::disk_full && own->status.disk.free_bytes < kRestartBytes);
+    const bool lacks_name = problem.cause == Cause::name_resolution && is_up(problem.peer);
+    const bool is_obstacle = problem.cause == Cause::certificate_refused
+                                 ? is_up(problem.replica)
+                                 : problem.replica == id && (lacks_files || lacks_name);
+    if (is_obstacle) return "it could not rejoin the cell: " + advice_for(problem, cell).problem;
+  }
+  return {};
 }
 
 }  // namespace
@@ -48,9 +127,12 @@ std::optional<int64_t> failures_tolerated(const CellReport& cell) {
   return std::max<int64_t>(failures - 1, 0);
 }
 
-int64_t voters_left_without(const CellReport& cell, int64_t id) {
-  if (failures_tolerated(cell)) return left_without(roll_of(cell), id);
-  return std::max<int64_t>(cell.voters().up - 1, 0);
+std::string why_needed(const CellReport& cell, int64_t id) {
+  const admin::ReplicaStatus& master = cell.master()->status;
+  if (failures_tolerated(cell) && master.find(id) != nullptr) {
+    return why_roll_needs(roll_of(cell), master, id, other_problems_text(cell, id));
+  }
+  return cell.voters().up - 1 > cell.voters().all / 2 ? "" : "the other voters would not be a quorum";
 }
 
 Result<> may_stop(const CellReport& before, CellReport cell, int64_t id) {
@@ -64,13 +146,9 @@ Result<> may_stop(const CellReport& before, CellReport cell, int64_t id) {
   }
   if (master.find(id) == nullptr) return fail(ErrorKind::not_found, fmt::format("{} is not a member", id));
   if (master.change.state == admin::Change::running) return refuse("a membership change is in progress");
-  if (!master.find(id)->voter) return {};
 
   measure_lag(before, &cell);
-  std::string reasons;
-  for (const Problem& problem : problems_of(cell)) {
-    if (problem.replica != id || problem.peer) reasons += "; " + summary_of(problem);
-  }
+  std::string reasons = other_problems_text(cell, id);
   const std::vector<Seat> earlier = roll_of(before);
   std::vector<Seat> roll = roll_of(cell);
   for (Seat& seat : roll) {
@@ -86,19 +164,9 @@ Result<> may_stop(const CellReport& before, CellReport cell, int64_t id) {
     seat.failure = Cause::disk_stalled;
     reasons += fmt::format("; replica {} has not completed a sync during this check", seat.member->id);
   }
-  const int64_t left = left_without(roll, id);
-  if (left < majority_of(roll)) {
-    return refuse(fmt::format("a quorum needs {} healthy and connected voters, and {} would be left{}",
-                              majority_of(roll), left, reasons));
-  }
-  std::erase_if(roll, [](const Seat& seat) {
-    return seat.failure || !seat.member->voter || seat.member->witness ||
-           (seat.progress != nullptr && !seat.progress->serves_locks);
-  });
-  if (roll.size() == 1 && roll.front().member->id == id && roll.front().progress != nullptr) {
-    return refuse("no other healthy voter serves the lock service");
-  }
-  return {};
+  std::string why = why_roll_needs(roll, master, id, reasons);
+  if (why.empty()) why = why_it_cannot_rejoin(cell, id);
+  return why.empty() ? Result<>() : refuse(std::move(why));
 }
 
 }  // namespace conclave::health

@@ -1,6 +1,7 @@
 #include "health/tolerance.h"
 
 #include <bit>
+#include <functional>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -82,6 +83,55 @@ TEST(Tolerance, TheLastVoterWithTheLockServiceMustStay) {
   EXPECT_EQ(refusal(cell, 2), "");
   cell.progress(1).serves_locks = false;
   EXPECT_EQ(refusal(cell, 1), "");
+}
+
+// Changes what the replicas report about themselves.
+std::string refusal_if(int64_t id, const std::function<void(std::vector<ReplicaReport>&)>& change) {
+  TestReports cell(3);
+  const CellReport before = cell.all();
+  for (const admin::Member& one : cell.members) ++cell.progress(one.id).syncs;
+  CellReport now = cell.all();
+  change(now.replicas);
+  const Result<> safe = may_stop(before, now, id);
+  return safe ? "" : safe.error().message;
+}
+
+TEST(Tolerance, AReplicaStaysIfTheOthersWouldRefuseSomeRequests) {
+  const auto small_disk = [](auto& all) {
+    all[0].status.memory.bytes = 100;
+    all[2].status.disk.data_bytes_max = 99;
+  };
+  EXPECT_THAT(refusal_if(2, small_disk), HasSubstr("disk space"));
+  EXPECT_EQ(refusal_if(3, small_disk), "");
+  const auto little_memory = [](auto& all) { all[2].status.memory = {.bytes = 2000, .limit = 1000}; };
+  EXPECT_THAT(refusal_if(1, little_memory), HasSubstr("replica 3 could become the master"));
+  EXPECT_EQ(refusal_if(2, little_memory), "");
+  const auto one_etcd = [](auto& all) { all[1].status.services.has_etcd = true; };
+  EXPECT_THAT(refusal_if(2, one_etcd), HasSubstr("etcd API"));
+  EXPECT_EQ(refusal_if(3, one_etcd), "");
+  const auto two_full = [](auto& all) {
+    all[0].status.services.refuses_connections = all[1].status.services.refuses_connections = true;
+  };
+  EXPECT_THAT(refusal_if(3, two_full), HasSubstr("refuse new connections"));
+  EXPECT_EQ(refusal_if(2, two_full), "");
+  EXPECT_THAT(refusal_if(2, [](auto& all) { all[2].status.is_catching_up = true; }), HasSubstr("replica 3 is behind"));
+}
+
+TEST(Tolerance, AReplicaStaysIfItCouldNotRejoin) {
+  const auto bad_file = [](auto& all) { all[1].status.unusable_file = "users: line 1"; };
+  EXPECT_THAT(refusal_if(2, bad_file), HasSubstr("users: line 1"));
+  EXPECT_EQ(refusal_if(3, bad_file), "");
+  EXPECT_THAT(refusal_if(2, [](auto& all) { all[1].status.disk.error = "read-only"; }), HasSubstr("read-only"));
+  const auto trusts = [](std::vector<std::string> of_third) {
+    return [of_third](auto& all) {
+      for (ReplicaReport& one : all) one.status.peer_trust = {.issuers = {"old"}, .trusted = {"old", "new"}};
+      all[1].status.peer_trust.issuers = {"new"};
+      all[2].status.peer_trust.trusted = of_third;
+    };
+  };
+  EXPECT_THAT(refusal_if(2, trusts({"old"})), HasSubstr("replica 3 (h3:2888) does not trust"));
+  EXPECT_THAT(refusal_if(3, trusts({"old"})), HasSubstr("the peers of replica 2 would refuse"));
+  EXPECT_EQ(refusal_if(2, trusts({"new", "old"})), "");
 }
 
 TEST(Tolerance, TheMasterMustStayWhileItsFollowersAreCutApart) {

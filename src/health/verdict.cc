@@ -36,20 +36,6 @@ std::string may_fail_text(int64_t count) {
                      capital(count_text(static_cast<size_t>(count))));
 }
 
-// It knows a master, but too many voters report that they cannot sync or apply.
-bool is_cell_stuck(const admin::ReplicaStatus& status) {
-  const auto has_failed = [](const admin::Member& one) {
-    return one.voter && one.progress && one.progress->has_failed;
-  };
-  const auto is_lost = [&](const admin::Member& one) {
-    return has_failed(one) || (one.voter && one.link != admin::Link::up);
-  };
-  const auto voters = std::ranges::count_if(status.members, &admin::Member::voter);
-  const auto lost = status.role == admin::Role::master ? std::ranges::count_if(status.members, is_lost)
-                                                       : std::ranges::count_if(status.members, has_failed);
-  return std::ranges::any_of(status.members, has_failed) && voters - lost <= voters / 2;
-}
-
 Verdict not_serving(const admin::ReplicaStatus& self, const std::vector<Problem>& problems) {
   std::vector<std::string> away;
   for (const admin::Member& member : self.members) {
@@ -106,29 +92,6 @@ Verdict judge(const CellReport& cell, const admin::ReplicaStatus& self) {
     verdict.more += fmt::format(" At replica {}, {}.", full->replica.value_or(0), warning);
   }
   return verdict;
-}
-
-// A replica that serves but cannot vote is not ready: a rolling replacement has to stop here.
-Readiness readiness_of(const admin::ReplicaStatus& status) {
-  const auto not_ready = [](std::string_view why) { return Readiness{false, fmt::format("not ready: {}", why)}; };
-  const ReplicaReport report{.status = status};
-  if (status.has_failed()) return not_ready(fmt::format("this replica {}", failure_text(status.progress()->ailment)));
-  if (status.integrity.state == admin::State::healing)
-    return not_ready("replica state is corrupt: " + status.integrity.reason);
-  if (status.waiting) return not_ready(status.waiting.text);
-  if (!report.works() || status.role == admin::Role::read_only) {
-    return not_ready(status.master ? "this replica is behind its master, or the master does not hear it"
-                                   : "no master is known");
-  }
-  if (is_cell_stuck(status)) return not_ready("no quorum of the voters makes progress");
-  if (report.is_witness()) return {true, "ready: a witness"};
-  // A rolling upgrade has to stop at a replica that starts with too little memory. But a cell whose memory or disks
-  // fill up stays ready, and so does every master, because clients have to reach it to delete data.
-  std::string warning = tree_limit_warning(status.memory);
-  if (status.never_fitted && !report.leads()) return not_ready(warning);
-  if (status.services.refuses_connections) warning = "this replica refuses new connections";
-  if (status.disk.data_bytes_max == 0) warning = "this replica has a full disk";
-  return {true, warning.empty() ? "ready" : "ready, but " + warning};
 }
 
 }  // namespace conclave::health

@@ -1,4 +1,4 @@
-// The short answers: the console's headline for the whole cell, and whether one replica is ready. Pure.
+// The console's headline for the whole cell. Pure.
 #pragma once
 
 #include <cstdint>
@@ -16,12 +16,5 @@ struct Verdict {
 
 // Judges the cell as its replica `self` sees it.
 Verdict judge(const CellReport& cell, const admin::ReplicaStatus& self);
-
-struct Readiness {
-  bool is_ready = false;
-  std::string text;
-};
-
-Readiness readiness_of(const admin::ReplicaStatus& status);
 
 }  // namespace conclave::health

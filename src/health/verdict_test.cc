@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "health/readiness.h"
 #include "health/testing/reports.h"
 
 namespace conclave::health::verdict_test {
@@ -72,6 +73,47 @@ TEST(Verdict, AMasterWithoutAQuorum) {
          "Replica 3 has a stalled disk. From replica 1, replica 2 is not reachable; a master needs 2 of 3 voters.");
   EXPECT_EQ(readiness_of(cell.status(1)).text, "not ready: no quorum of the voters makes progress");
   EXPECT_EQ(readiness_of(cell.status(3)).text, "not ready: this replica has a stalled disk");
+}
+
+TEST(Readiness, AReplicaThatRefusesConnectionsIsReadyOnlyIfNoOtherTakesClients) {
+  TestReports cell(3);
+  const auto is_ready = [&cell] {
+    admin::ReplicaStatus status = cell.status(1);
+    status.services.refuses_connections = true;
+    return readiness_of(status).is_ready;
+  };
+  cell.progress(2).refuses_clients = true;
+  EXPECT_FALSE(is_ready());
+  cell.progress(3).refuses_clients = true;
+  EXPECT_TRUE(is_ready());
+  cell.progress(3).refuses_clients = false;
+  cell.stop(3);
+  EXPECT_TRUE(is_ready());
+}
+
+TEST(Readiness, AFollowerJudgesTheQuorumAsItsMasterSeesIt) {
+  for (const auto& [from, to] : {std::pair{1, 5}, {5, 1}}) {
+    TestReports cell(5);
+    cell.stop(3);
+    cell.fail(4, admin::Ailment::disk_stalled);
+    EXPECT_TRUE(readiness_of(cell.status(2)).is_ready);
+    cell.cut(from, to);
+    EXPECT_FALSE(readiness_of(cell.status(2)).is_ready);
+  }
+}
+
+TEST(Readiness, DuringAnElectionAReplicaIsReadyIfItReachesAQuorum) {
+  TestReports cell(3);
+  const auto is_ready = [&cell] {
+    admin::ReplicaStatus status = cell.status(2);
+    status.serves = true;
+    status.role = admin::Role::follower;
+    return readiness_of(status).is_ready;
+  };
+  cell.stop(1);
+  EXPECT_TRUE(is_ready());
+  cell.stop(3);
+  EXPECT_FALSE(is_ready());
 }
 
 TEST(Verdict, AMasterThatDoesNotTell) {

@@ -1,10 +1,13 @@
 #include "os/open_files.h"
 
 #include <algorithm>
+#include <cerrno>
 #include <string>
+#include <sys/eventfd.h>
 #include <sys/resource.h>
 
 #include "base/log.h"
+#include "os/fd.h"
 
 namespace conclave::os {
 namespace {
@@ -42,9 +45,14 @@ void make_room_for_clients(std::string_view component, int64_t clients, std::str
                              "), or lower " + std::string(settings)}});
 }
 
-bool is_reserved(int fd) {
+bool is_reserved(int fd, bool is_for_operator) {
   const int64_t max = open_files_max();
-  return fd >= max - reserved_of(max);
+  return fd >= max - reserved_of(max) + (is_for_operator ? reserved_of(max) / 4 : 0);
+}
+
+bool lacks_descriptors() {
+  const Fd lowest(eventfd(0, EFD_CLOEXEC));
+  return lowest ? is_reserved(lowest.get()) : errno == EMFILE || errno == ENFILE;
 }
 
 }  // namespace conclave::os

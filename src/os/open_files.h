@@ -16,7 +16,9 @@ int64_t open_files_max();
 // leave it, is for programs that use select(), so none that is started afterwards must inherit this. Says so if the
 // limit stays below what `clients` connections need, which `settings` allow.
 void make_room_for_clients(std::string_view component, int64_t clients, std::string_view settings);
-// Is a descriptor that was the lowest free one of the reserve?
-bool is_reserved(int fd);
+// Is a descriptor that was the lowest free one of the reserve? Operators may use the first quarter of that.
+bool is_reserved(int fd, bool is_for_operator = false);
+// Returns whether the next client would be refused.
+bool lacks_descriptors();
 
 }  // namespace conclave::os

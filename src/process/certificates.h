@@ -33,6 +33,7 @@ class Certificates {
   // REQUIRES for these: load() has succeeded.
   void reload();
   const tls::Context& context() const { return *context_; }
+  const std::string& problem() const { return files_.problem(); }
   env::Network& encrypted() { return *encrypted_; }
   // Also accepts connections that do not use TLS.
   env::Network& either() { return *either_; }

@@ -31,8 +31,13 @@ class WatchedFiles {
 
   Result<Content> read() {
     stamp_ = os::stamp_of(paths_);
-    return read_();
+    Result<Content> content = read_();
+    note(content);
+    return content;
   }
+
+  // Returns why the files could not be read the last time, or an empty text. A restart would fail in the same way.
+  const std::string& problem() const { return problem_; }
 
   // From now on, every two seconds.
   void watch(Looked looked) {
@@ -45,6 +50,8 @@ class WatchedFiles {
     std::string stamp;
     std::optional<Result<Content>> content;
   };
+
+  void note(const Result<Content>& content) { problem_ = content ? "" : content.error().message; }
 
   void look_later() {
     timer_ = executor_.schedule(kLookEvery, [this] { look(); });
@@ -59,6 +66,7 @@ class WatchedFiles {
         },
         alive_.guard([this, found] {
           stamp_ = std::move(found->stamp);
+          if (found->content) note(*found->content);
           looked_(std::move(found->content));
           look_later();
         }));
@@ -70,6 +78,7 @@ class WatchedFiles {
   const Read read_;
   Looked looked_;
   std::string stamp_;  // of the files as they were read
+  std::string problem_;
   env::TimerId timer_ = 0;
   Alive alive_;
 };

@@ -35,11 +35,12 @@ bool Departure::hand_over() {
   if (now < hand_over_at_) return false;
   hand_over_at_ = now + options_.consensus.election_timeout_max;
   ReplicaId target;
-  std::tuple<bool, bool, uint32_t, Index> best;
+  std::tuple<bool, bool, size_t, uint32_t, Index> best;
   const consensus::EngineStatus engine = driver_.status();
   for (const auto& peer : engine.peers) {
     // The rank counts among those that have all committed entries: it saves a second change of master.
     const std::tuple merit(progress_.is_successor(peer), progress_.peers().serves_locks(peer.id),
+                           progress_.peers().count_listeners_of(peer.id),
                            peer.match >= engine.committed ? ranks_.of(peer.id, now) : 0U, peer.match);
     if (peer.id != options_.consensus.self && world_.peers.connected(peer.id) && merit >= best) {
       const consensus::Member* member = roster_.current().find(peer.id);

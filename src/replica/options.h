@@ -86,13 +86,17 @@ struct Options {
   std::function<void(Duration)> on_sync = nullptr;  // is called with the duration of each sync of the journal
   // A replica whose disk or state makes no progress for this long has failed (vitals/fitness.h).
   Duration stall_timeout{0};  // 0: five election timeouts. Either way it is at least a second.
-  // The free space is measured at this interval, and an idle disk is probed at twice that. 0 disables both.
+  uint64_t disk_bytes = 0;    // The replica's files may take this much in each of its directories. 0: all free space.
+  // The free space is measured at this interval. At twice that, the files are checked and an idle disk is probed. 0
+  // disables all of these.
   Duration disk_check_interval = Duration::millis(500);
   // Only the master serves the lock service, so a replica that cannot hands over to one that can.
   std::function<bool()> serves_locks = [] { return true; };
-  // Before it bootstraps a cell, a replica waits this long for the configured observers. They may have become the
-  // voters of an existing cell since the configuration was written.
-  Duration bootstrap_wait{0};
+  // It is reported to the peers, so that an overloaded replica knows whether its clients can go elsewhere.
+  std::function<bool()> refuses_connections = [] { return false; };
+  // Before it bootstraps a cell, a replica also waits for the configured observers. They may have become the voters of
+  // an existing cell since the configuration was written.
+  bool awaits_observers = false;
   // Newcomers without progress for this long: the change of members is given up.
   Duration newcomer_patience = Duration::seconds(60);
   // A master hands over to a voter of a higher rank that has been in step for this long (ranks.h).

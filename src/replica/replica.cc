@@ -58,7 +58,7 @@ Result<std::unique_ptr<Replica>> Replica::open(const env::World& world, Options 
   storage::Identity& identity = recovered->identity;
   Founding founding(options.consensus.self, identity.disk, std::exchange(options.consensus.members, {}),
                     identity.founders.empty() ? options.founders : identity.founders, recovered->log.empty(),
-                    options.front_ends, world.entropy, options.restored, options.bootstrap_wait > Duration{0});
+                    options.front_ends, world.entropy, options.restored, options.awaits_observers);
   if (founding.founders() != identity.founders) {  // of a cell of one, or told
     identity.founders = founding.founders();
     if (auto saved = storage::save_identity(world.journal_files, storage::kJournalDirectory, identity); !saved) {
@@ -88,15 +88,13 @@ Replica::Replica(const env::World& world, Options options, ReplicaOnDisk recover
       service_(std::move(recovered.service)),
       snapshots_(std::move(recovered.snapshots)),
       roster_(
-          world_, turns_, options_, std::move(recovered.identity), std::move(founding), *service_,
+          world_, turns_, options_, std::move(recovered.identity), std::move(founding), *service_, *recovered.journal,
           [this](const std::vector<consensus::Member>& founders) {
             if (driver_.failed()) return;
             driver_.feed(consensus::Founded{founders});
             turns_.end_soon();
           },
-          [this](const Error& error) {
-            error.kind == ErrorKind::invalid_argument ? on_foreign_data(error) : on_fatal(error);
-          }),
+          [this](const Error& error) { on_foreign_data(error); }),
       driver_(world_, turns_, std::move(engine), std::move(recovered.journal), recovered.log.snapshot_index,
               recovered.log.snapshot_ballot, *this, options_.engine_observer,
               std::max<size_t>(2 * options_.transaction_bytes_in_flight_max, kBacklogBytesMin)),
@@ -122,11 +120,12 @@ Replica::Replica(const env::World& world, Options options, ReplicaOnDisk recover
           [this](uint64_t batch, std::span<const SessionId> except) {
             for (ReplicaObserver* observer : observers_) observer->on_touches_confirmed(batch, except);
           }),
-      serving_(world_.clock, options_, roster_, signs_, requests_,
-               [this](bool serving) {
-                 if (serving) roster_.on_serving();
-                 for (ReplicaObserver* observer : observers_) observer->on_serving_changed(serving);
-               }),
+      serving_(
+          world_.clock, options_, roster_, signs_, requests_, [this] { return is_catching_up(); },
+          [this](bool serving) {
+            if (serving) roster_.on_serving();
+            for (ReplicaObserver* observer : observers_) observer->on_serving_changed(serving);
+          }),
       witness_peers_(world_, id(), *service_, roster_, driver_, laggards_, [this](ReplicaId witness, Index upto) {
         if (!master_known_ && driver_.applied() < upto) gap_.noticed(id(), witness, upto, now());
       }) {
@@ -325,7 +324,8 @@ void Replica::on_role(const consensus::RoleChange& reported) {
                           .ballot = to_string(role.ballot),
                           .epoch = role.ballot.epoch(),
                           .reason = role.reason,
-                          .silence = role.silence};
+                          .silence = role.silence,
+                          .master_ailment = progress_.peers().ailment_of(role_.master)};
   for (ReplicaObserver* observer : observers_) observer->on_role(report);
   role_ = role;
   const bool leads = role.role == consensus::Role::master;

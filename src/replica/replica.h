@@ -130,6 +130,10 @@ class Replica final : public ReplicaPort,
   // Others do not hear this replica either, as they say by another way than the cell's. Where it is the master, the
   // engine looks sooner whether it lives; nothing follows from the word alone.
   void suspected(ReplicaId peer);
+  // Calls `done` when a new snapshot has everything that is applied now, or has failed. REQUIRES: it is not a witness.
+  void take_snapshot(std::move_only_function<void(Result<storage::SnapshotFile>)> done) {
+    keeper_.take(std::move(done), SnapshotKeeper::Age::new_file);
+  }
   // As state::Service::limit_subtrees.
   void limit_subtrees(std::vector<state::SubtreeLimit> limits) { service_->limit_subtrees(std::move(limits)); }
   // Returns the size beyond which the master refuses writes, because the disks of the cell have no room.
@@ -178,6 +182,7 @@ class Replica final : public ReplicaPort,
   Options with_disk_limits(Options options);
   void mind_progress();
   bool is_fit() const;
+  bool is_catching_up() const;
   void mind_ranks();
   void install(const storage::SnapshotFile& file);
   void send_snapshot(ReplicaId to, Index at_least);
@@ -203,7 +208,9 @@ class Replica final : public ReplicaPort,
   Deadlines deadlines_;
   Requests requests_;
   SnapshotKeeper keeper_;
-  ProgressWatch progress_{world_, options_, *service_, roster_, driver_, keeper_};
+  FileCheck files_{
+      world_, options_, *snapshots_, keeper_, driver_, roster_, [this](const Error& error) { on_fatal(error); }};
+  ProgressWatch progress_{world_, options_, *service_, roster_, driver_, keeper_, files_};
   SnapshotCopies copies_;
   Laggards laggards_;
   Repair repair_{world_,    options_, *service_,        roster_,  admission_, progress_.peers(),

@@ -30,7 +30,10 @@ Options Replica::with_disk_limits(Options options) {
 void Replica::mind_progress() {
   const bool is_master = role_.role == consensus::Role::master;
   const bool has_work = driver_.applied() < driver_.committed() || (is_master && mode_.lead() != Mode::Lead::active);
-  progress_.sample(mode_.has_usable_state() && has_work, serving_.has_master(), is_fit());
+  if (mode_.has_usable_state()) files_.run();
+  progress_.sample(mode_.has_usable_state() && has_work, serving_.has_master(), is_fit(),
+                   serving_.serves() && !is_catching_up());
+  if (transfer_.receiving() || (!serving_.has_master() && !serving_.serves())) progress_.restart_catching_up();
   const Fitness& fitness = progress_.fitness();
   serving_.on_withdrawn(fitness.is_withdrawn() && !is_master && !CONCLAVE_PLANT(stalled_follower_serves));
   const bool gives_way = fitness.gives_way() && !CONCLAVE_PLANT(stalled_master_stays);
@@ -48,6 +51,11 @@ void Replica::mind_progress() {
 bool Replica::is_fit() const {
   return serving_.serves() && !progress_.fitness().has_failed() && !transfer_.receiving() &&
          driver_.status().damaged == 0;
+}
+
+// A master is never behind, so overload leaves at least one replica ready.
+bool Replica::is_catching_up() const {
+  return role_.role != consensus::Role::master && progress_.is_behind() && !CONCLAVE_PLANT(ready_while_catching_up);
 }
 
 // The master hands over to a higher rank; a follower that is fit to lead tells the master its own.

@@ -73,6 +73,8 @@ struct DiskStatus {
   uint64_t journal_bytes = 0;
   uint64_t snapshot_bytes = 0;
   bool has_refused = false;  // As the master, it has refused a write for lack of disk space in the last minute.
+  std::string error = {};    // These two are as in wire::admin::Disk.
+  std::string loss = {};
 };
 
 // What is known about the state of this replica, from comparing digests and from scrubbing.
@@ -131,6 +133,7 @@ struct Status {
   wire::admin::Wait wait = wire::admin::Wait::nothing;     // `waits_for` explains it.
   wire::admin::Change change = wire::admin::Change::none;  // `member_change` explains it.
   bool is_withdrawn = false;                               // It has failed, so no client may use it, even to read.
+  bool is_catching_up = false;
   DiskStatus disk = {};
 };
 
@@ -158,6 +161,7 @@ struct RoleReport {
   Epoch epoch;              // of the transactions under this ballot
   std::string_view reason;  // a phrase for people: "heard nothing from the master"
   Duration silence{-1};     // of the master that is given up; negative: it is not, or for something else
+  wire::admin::Ailment master_ailment = wire::admin::Ailment::none;  // of the master that it has followed until now
 };
 
 class ReplicaObserver {

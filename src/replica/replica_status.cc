@@ -57,6 +57,7 @@ Status Replica::status() const {
       .cell_uid = roster_.cell_uid(),
       .change = reconfiguration_.progress(),
       .is_withdrawn = serving_.is_withdrawn(),
+      .is_catching_up = is_catching_up(),
       .disk = progress_.disk_status(),
   };
   Waiting waiting = roster_.waits_for();

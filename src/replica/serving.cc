@@ -62,7 +62,7 @@ void Serving::review() {
   if (is_withdrawn_) return change(false, "this replica's data is stale, so its clients must use another one");
   const auto unheard_since = signs_.unheard_since();
   const bool heard = !unheard_since || !is_long_ago(*unheard_since);
-  if (has_master_ && heard) {
+  if (has_master_ && heard && (serves_ || !is_catching_up_())) {
     waits_since_.reset();
     return change(true, "the master is receiving this replica's messages");
   }

@@ -1,6 +1,6 @@
 // Whether this replica serves clients: while the cell has a master that hears it, and for Options::serving_grace
-// without one. A pause of this process does not count. Afterwards it accepts no new clients, but requests with a
-// timeout of their own, and their clients, continue to wait. Loop thread only.
+// without one. It begins only when it has caught up. A pause of this process does not count. Afterwards it accepts no
+// new clients, but requests with a timeout of their own, and their clients, continue to wait. Loop thread only.
 #pragma once
 
 #include <functional>
@@ -20,8 +20,14 @@ class Serving {
  public:
   // `tell` is called with every change, and when a replica that does not serve leaves the cell.
   Serving(const env::Clock& clock, const Options& options, const Roster& roster, const Signs& signs, Requests& requests,
-          std::function<void(bool serving)> tell)
-      : clock_(clock), options_(options), roster_(roster), signs_(signs), requests_(requests), tell_(std::move(tell)) {}
+          std::function<bool()> is_catching_up, std::function<void(bool serving)> tell)
+      : clock_(clock),
+        options_(options),
+        roster_(roster),
+        signs_(signs),
+        requests_(requests),
+        is_catching_up_(std::move(is_catching_up)),
+        tell_(std::move(tell)) {}
 
   bool serves() const { return serves_; }
   bool has_master() const { return has_master_; }
@@ -47,6 +53,7 @@ class Serving {
   const Roster& roster_;
   const Signs& signs_;
   Requests& requests_;
+  const std::function<bool()> is_catching_up_;
   const std::function<void(bool)> tell_;
   bool serves_ = false;
   bool has_master_ = false;

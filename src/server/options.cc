@@ -110,7 +110,7 @@ replica::Options replica_options(const Configuration& configuration, uint64_t se
   options.zone = configuration.replica.zone;
   options.finalizes_new_cell = true;
   options.may_repair = configuration.cell.reconfig;
-  if (configuration.cell.reconfig) options.bootstrap_wait = Duration::seconds(10);
+  options.awaits_observers = configuration.cell.reconfig;
   return options;
 }
 
@@ -141,13 +141,7 @@ frontend::zookeeper::Settings front_end_settings(const Configuration& configurat
   settings.open_files = [] {
     return frontend::zookeeper::ProcessFigures{process::file_descriptors_open(), os::open_files_max()};
   };
-  settings.process_figures = [open_files = settings.open_files, data = replica.data_directory,
-                              journal = replica.journal()] {
-    frontend::zookeeper::ProcessFigures figures = open_files();
-    figures.snapshot_bytes = directory_bytes(data + "/snapshots");
-    figures.journal_bytes = directory_bytes(journal + "/journal");
-    return figures;
-  };
+  settings.lacks_descriptors = os::lacks_descriptors;
   return settings;
 }
 

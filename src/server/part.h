@@ -50,6 +50,8 @@ class Part {
 
   // Adds what it knows to the typed status. REQUIRES: all parts have started.
   virtual void describe(wire::admin::ReplicaStatus* /*status*/) const {}
+  // Returns whether it would refuse a new client because of a limit.
+  virtual bool refuses_connections() const { return false; }
   virtual std::vector<PartFigures> figures() const { return {}; }
   // Returns the metrics that mntr and the console do not need, with their full names.
   virtual std::vector<process::Metric> exported_metrics() const { return {}; }

@@ -7,6 +7,7 @@
 
 #include "base/log.h"
 #include "base/version/version.h"
+#include "health/readiness.h"
 #include "os/read_file.h"
 #include "replica/vitals/report.h"
 #include "server/audit/part.h"
@@ -122,10 +123,14 @@ Parts::Parts(const Configuration& c, os::World& world, ServiceManager& manager,
   };
   options.evaluator.state_bytes_max_now = tree_bytes_max;
   options.serves_locks = [this] { return serves_locks_(); };
+  const auto refuses_connections = [this] { return std::ranges::any_of(parts_, &Part::refuses_connections); };
+  options.refuses_connections = refuses_connections;
   auto& replica = add<ReplicaPart>(c.cell, c.replica, std::move(options), world, manager, audit, std::move(failed));
-  const auto status = [this, &replica, settings = changed_shared_settings(c)] {
+  const auto status = [this, &world, &replica, refuses_connections, settings = changed_shared_settings(c)] {
     wire::admin::ReplicaStatus whole = report_of(replica.replica());
     whole.build = build_name();
+    whole.services.refuses_connections = refuses_connections();
+    whole.clock_ms = world.env().clock.wall_ms();
     whole.settings.insert(settings.begin(), settings.end());
     if (const OpenPorts ports = remote_ports(open_ports_()); ports != remote_ports({}))
       whole.services.without_tls = to_string(ports);
@@ -155,6 +160,11 @@ Parts::Parts(const Configuration& c, os::World& world, ServiceManager& manager,
     return facts;
   };
   client_settings.status = [status] { return encode(status()); };
+  const auto why_not_ready = [status] {
+    const health::Readiness readiness = health::readiness_of(status());
+    return readiness.is_ready ? std::string() : readiness.text;
+  };
+  client_settings.is_ready = [why_not_ready] { return why_not_ready().empty(); };
   auto& clients = add<ClientsPart>(std::move(client_settings), secure_addresses(c), world, replica, past, audit, tls,
                                    login, all_figures);
   auto& locks = add<LocksPart>(with(tenants, chubby_settings(c)), world, replica, past, audit, tls, login);
@@ -179,7 +189,8 @@ Parts::Parts(const Configuration& c, os::World& world, ServiceManager& manager,
     return std::min<uint64_t>(tree_bytes_max(), std::max<uint64_t>(replica.replica().state_bytes_max_on_disk(), 32));
   };
   auto& etcd = add<EtcdPart>(
-      c.etcd, c.replica.data_directory, quota, [&http] { return http.metrics(); }, tenants, world, replica, audit, tls);
+      c.etcd, c.replica.data_directory, quota, [&http] { return http.metrics(); }, why_not_ready, tenants, world,
+      replica, audit, tls);
   page.show_keys_of([&etcd] { return etcd.server(); });
 
   serves_locks_ = [&world, &tls, listens = c.locks_listen().has_value(), needs_tls = c.tls.lock_service == "only"] {

@@ -22,7 +22,6 @@ constexpr uint32_t kVersionAboveFormat = 2;
 constexpr uint32_t kVersionMax = static_cast<uint32_t>(kNewestDataFormat) + kVersionAboveFormat;
 constexpr size_t kCopyBytes = 4096;  // a copy each in a sector of its own, so that one damage leaves the other
 constexpr size_t kHeaderBytes = 8 + 4 + 4 + 8;
-constexpr const char* kName = "identity";
 
 // The trailer follows the body, where earlier releases write zeros and read nothing.
 constexpr size_t kTrailerFieldBytes = 8 + 1;
@@ -125,7 +124,7 @@ Result<Identity> open_identity(env::Files& files, const std::string& directory, 
                                env::Entropy& entropy, bool witness) {
   if (auto ok = files.make_directory(directory); !ok) return std::unexpected(ok.error());
   if (auto ok = files.sync_directory(""); !ok) return std::unexpected(ok.error());
-  const std::string path = directory + "/" + kName;
+  const std::string path = directory + "/" + kIdentityName;
   const auto segments = has_segments(files, directory);
   if (!segments) return std::unexpected(segments.error());
   const auto there = files.exists(path);
@@ -173,7 +172,7 @@ Result<Identity> open_identity(env::Files& files, const std::string& directory, 
 }
 
 Result<> save_identity(env::Files& files, const std::string& directory, const Identity& identity) {
-  return env::write_whole(files, directory + "/" + kName, encode_identity(identity));
+  return env::write_whole(files, directory + "/" + kIdentityName, encode_identity(identity));
 }
 
 }  // namespace conclave::storage

@@ -16,6 +16,7 @@
 namespace conclave::storage {
 
 inline constexpr const char* kJournalDirectory = "journal";  // under the data directory
+inline constexpr const char* kIdentityName = "identity";     // in that directory
 
 // What an operator has to know about a disk with Identity::outdated.
 inline constexpr const char* kOutdatedDisk =

@@ -304,6 +304,9 @@ class Ensemble:
         for line in answer.splitlines():
             if line.startswith("Mode: "):
                 return line[len("Mode: "):].strip()
+        if "not currently serving" in answer:  # srvr is a readiness probe, and a replica may serve without being ready.
+            state = self.mntr(number).get("zk_server_state")
+            return None if state == "witness" else state
         return None
 
     def master(self):

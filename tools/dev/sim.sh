@@ -25,6 +25,7 @@ transactions  paxos           -      1..5      1..20     20s     12     begun N,
 archives      paxos,raft,zab  -      2..3      1..8      30s     25     points restored N
 repair        paxos,raft,zab  -      2..3      1..8      60s     15     linear checker N
 health        paxos,raft,zab  -      1..8      1..200    30s     12     linear checker N
+readiness     paxos,raft,zab  -      1..6      1..200    -       12     linear checker N
 links         paxos,raft,zab  -      1..4      1..24     40s     12     linear checker N
 digests       paxos,raft,zab  -      1..3      1..12     40s     12     digests compared N
 standard      paxos           -      1..5      1..20     -       0      linear checker N

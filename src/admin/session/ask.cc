@@ -19,6 +19,8 @@ Result<CellReport> ask_replicas(const std::vector<env::Address>& addresses, cons
   CellNetwork network((*world)->env(), tls);
   std::vector<health::Answers> answers(addresses.size(), {.mntr = {}, .tls = tls != nullptr});
   std::vector<int> received(addresses.size());
+  std::vector<std::pair<int64_t, int64_t>> times_ms(addresses.size());  // of the status request and its answer
+  const env::Clock& clock = (*world)->env().clock;
   size_t unanswered = 0;
   const auto ask = [&](size_t i, std::string_view word, auto then) {
     ++unanswered;
@@ -30,8 +32,11 @@ Result<CellReport> ask_replicas(const std::vector<env::Address>& addresses, cons
   };
   const auto ask_for_status = [&](size_t i) {
     const auto request = ++received[i] == 2 ? next_request(answers[i], auth) : std::nullopt;
-    if (request)
-      ask(i, *request, [&answers, i](const Result<std::string>& answer) { answers[i].cell = answer.value_or(""); });
+    if (!request) return;
+    ask(i, *request, [&, i, asked_ms = clock.wall_ms()](const Result<std::string>& answer) {
+      answers[i].cell = answer.value_or("");
+      times_ms[i] = {asked_ms, clock.wall_ms()};
+    });
   };
   for (size_t i = 0; i < answers.size(); ++i) {
     ask(i, "srvr", [&, i](const Result<std::string>& answer) {
@@ -44,7 +49,10 @@ Result<CellReport> ask_replicas(const std::vector<env::Address>& addresses, cons
     });
   }
   (*world)->run();
-  for (size_t i = 0; i < answers.size(); ++i) cell.replicas.push_back(read_report(addresses[i], answers[i]));
+  for (size_t i = 0; i < answers.size(); ++i) {
+    cell.replicas.push_back(read_report(addresses[i], answers[i]));
+    cell.replicas.back().compare_clocks(times_ms[i].first, times_ms[i].second);
+  }
   return cell;
 }
 

@@ -136,7 +136,7 @@ TEST(Status, HealthyWithOneMasterAndAQuorumOnly) {
       {three(mntr("leader", 1, sees_two), mntr("follower", 1), mntr("follower", 1)), true, "a:1 is master"},
       {three(mntr("leader", 1, sees_none), mntr("follower", 1), kDown), true, "a:1 is master"},
       {three(kDown, mntr("follower", 1), mntr("follower", 1)), false, "no master"},
-      {three(kDown, kDown, kDown), false, "no master"},
+      {three(kDown, kDown, kDown), false, "no replica could be queried"},
       {three(mntr("leader", 1), mntr("leader", 1), mntr("follower", 1)), false, "a:1 and b:2 say that they are master"},
       {three(mntr("leader", 1, sees_none), kDown, kDown), false, "a:1 is master, without a quorum"},
       {three(mntr("leader", 1, sees_none), mntr("observer", 1), kDown), false, "a:1 is master, without a quorum"},

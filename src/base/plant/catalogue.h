@@ -132,6 +132,16 @@ namespace conclave::plant {
     "progress")                                                                                                        \
   X(stalled_follower_serves, "", "replica/replica_fitness.cc", "a follower with a hung disk keeps its clients",        \
     "progress")                                                                                                        \
+  X(ready_while_catching_up, "", "replica/replica_fitness.cc", "a replica is ready before it has caught up",           \
+    "readiness")                                                                                                       \
+  X(failed_probe_ignored, "", "replica/vitals/disk_watch.cc", "an idle replica on a read-only disk stays healthy",     \
+    "readiness")                                                                                                       \
+  X(deleted_files_unnoticed, "", "replica/vitals/file_check.cc", "a replica whose files were deleted stays healthy",   \
+    "readiness")                                                                                                       \
+  X(quota_not_measured, "", "replica/vitals/room_meter.cc",                                                            \
+    "a replica relies on the free space, although it has a quota", "")                                                 \
+  X(snapshot_error_unreported, "", "replica/log/snapshot_keeper.cc",                                                   \
+    "a replica that cannot write snapshots stays healthy", "")                                                         \
   X(archive_gap_ignored, "", "admin/backup/core/archive.cc",                                                           \
     "after a catch-up by snapshot the archive continues with the log alone", "archive")                                \
   X(earlier_state_restored, "", "admin/backup/core/history.cc",                                                        \

@@ -53,6 +53,7 @@ Result<> Server::listen(env::Network& network, const std::vector<env::Address>& 
       return fail(listener.error().kind,
                   "cannot listen for ZooKeeper clients on " + to_string(address) + ": " + listener.error().message);
     }
+    (*listener)->admit_operators();
     listeners_.push_back(std::move(*listener));
   }
   return {};
@@ -66,7 +67,8 @@ std::vector<env::Address> Server::addresses() const {
 
 bool Server::is_full() const {
   const size_t limit = hub_.settings.limits.connections_max;
-  return !hub_.buffers.has_room_for_connection() || (limit > 0 && connections_.size() - reserved_.size() >= limit);
+  return !hub_.buffers.has_room_for_connection() || (limit > 0 && connections_.size() - reserved_.size() >= limit) ||
+         hub_.settings.lacks_descriptors();
 }
 
 bool Server::admit(const env::Address& peer, WatcherId number) {
@@ -95,9 +97,10 @@ void Server::note_refusal(const env::Address& peer, bool is_address_full) {
   ++hub_.statistics.connections_rejected;
   if (const auto left_out = hub_.refusals.admit(Refusal::too_many, hub_.clock.now())) {
     log::warning("zookeeper",
-                 is_address_full ? "too many connections from one address"
-                 : lacks_memory  ? "too many connections: memory.bytes is too low"
-                                 : "too many connections",
+                 is_address_full                     ? "too many connections from one address"
+                 : lacks_memory                      ? "too many connections: memory.bytes is too low"
+                 : hub_.settings.lacks_descriptors() ? "refused a client: too many open files"
+                                                     : "too many connections",
                  {{"client", to_string(peer)},
                   {"max", is_address_full ? hub_.settings.limits.connections_per_address_max
                                           : connections_.size() - reserved_.size()},

@@ -49,12 +49,10 @@ struct Limits {
   WatchLimits watches;
 };
 
-// What only the process knows; for mntr and dirs.
+// What only the process knows; for mntr.
 struct ProcessFigures {
   int64_t file_descriptors_open = 0;
   int64_t file_descriptors_max = 0;
-  uint64_t snapshot_bytes = 0;  // datadir_size
-  uint64_t journal_bytes = 0;   // logdir_size
 };
 
 // How clients prove who they are (authentication.h), beside `super_digest`.
@@ -108,13 +106,15 @@ struct Settings {
   int64_t init_limit = 10;  // ticks
   int64_t sync_limit = 5;
   std::function<std::vector<std::string>()> environment_lines;  // of envi, "key=value"; empty: none
-  std::function<ProcessFigures()> process_figures;              // empty: zeroes
-  // The same without the sizes of the directories, so it does not block on a hung disk.
   std::function<ProcessFigures()> open_files = [] { return ProcessFigures(); };
   // The answer to the word `past`, with what came behind it; empty: there is no such word.
   std::function<std::string(std::string_view question)> past;
   // Returns the encoded wire::admin::ReplicaStatus; empty: this server has none.
   std::function<std::string()> status;
+  // Returns whether health::readiness_of() says so.
+  std::function<bool()> is_ready = [] { return true; };
+  // While it returns true, only operators are admitted.
+  std::function<bool()> lacks_descriptors = [] { return false; };
   // Begins to transfer the mastership; empty: this server cannot.
   std::function<Result<>(ReplicaId to)> hand_over;
   // What mntr and cell tell of the other front ends of this process; empty: nothing.

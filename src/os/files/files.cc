@@ -144,6 +144,13 @@ int retry_open(int directory, const std::string& name, int flags, mode_t mode = 
   }
 }
 
+// Returns false only if the name certainly no longer leads to the open file.
+bool is_same_file(const Fd& open, int directory, const std::string& name) {
+  struct stat named{}, opened{};
+  if (fstatat(directory, name.c_str(), &named, 0) != 0) return errno != ENOENT;
+  return fstat(open.get(), &opened) != 0 || (named.st_dev == opened.st_dev && named.st_ino == opened.st_ino);
+}
+
 Result<> check_name(std::string_view name) {
   const size_t slash = name.find('/');
   const auto component = [](std::string_view part) {
@@ -291,7 +298,12 @@ Result<> Files::sync_directory(std::string_view directory) {
 }
 
 Result<> Files::lock() {
-  if (lock_) return {};
+  if (lock_) {
+    if (!is_same_file(root_, AT_FDCWD, path_)) {
+      return fail(ErrorKind::not_found, path_ + ": the directory was moved or deleted");
+    }
+    if (is_same_file(lock_, root_.get(), "LOCK")) return {};
+  }
   Fd fd(retry_open(root_.get(), "LOCK", O_RDWR | O_CREAT | O_NOFOLLOW, kFileMode));
   if (!fd) return errno_fail(errno, "open", full("LOCK"));
   if (flock(fd.get(), LOCK_EX | LOCK_NB) != 0) {
@@ -316,6 +328,7 @@ Result<uint64_t> Files::free_bytes() {
   struct statvfs status{};
   if (fstatvfs(root_.get(), &status) != 0) return errno_fail(errno, "statfs", path_);
   if (status.f_blocks == 0) return INT64_MAX;  // The file system has no size, as ramfs and some FUSE file systems.
+  if (status.f_files != 0 && status.f_ffree == 0) return 0;
   return uint64_t{status.f_bavail} * status.f_frsize;
 }
 

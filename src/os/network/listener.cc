@@ -63,7 +63,7 @@ void TcpListener::on_ready(uint32_t /*events*/) {
       }
     }
     pauses_ = 0;
-    if (!options_.may_use_reserve && is_reserved(fd.get())) {
+    if (!options_.may_use_reserve && is_reserved(fd.get(), admits_operators_)) {
       refuse(from);
       continue;
     }

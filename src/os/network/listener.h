@@ -23,6 +23,7 @@ class TcpListener final : public env::Listener, private Watcher {
   TcpListener(Loop& loop, Fd fd, TcpOptions options, env::Network::Accept accept, AcceptCall accept_call);
   ~TcpListener() override;
   env::Address local() const override { return local_; }
+  void admit_operators() override { admits_operators_ = true; }
 
  private:
   void on_ready(uint32_t events) override;
@@ -36,6 +37,7 @@ class TcpListener final : public env::Listener, private Watcher {
   env::Network::Accept accept_;
   AcceptCall accept_call_;
   env::Address local_;
+  bool admits_operators_ = false;
   env::TimerId pause_timer_ = 0;  // not 0: paused
   int pauses_ = 0;                // in a row
   Clock clock_;

@@ -37,6 +37,7 @@ export interface Replica {
   mark: "spare" | "learner" | null;
   build: string | null;
   age_ms: number | null; // of these figures
+  problem: string | null; // the most urgent one
 }
 
 export interface Cell {

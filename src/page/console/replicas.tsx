@@ -72,6 +72,8 @@ export function Replicas({ cell, history, colours, page }: Props): JSX.Element {
           {replica.part === "master" ? <span class={`badge k${colours.of(cell.ballot)}`}>master</span>
             : replica.part === "unreachable" ? <span class="badge bad">down</span>
             : replica.part !== "follower" && <span class="badge">{replica.part}</span>}
+          {replica.problem && replica.part !== "unreachable"
+            && <span class="badge bad" title={visible(replica.problem)}>problem</span>}
           {replica.mark && <span class="badge">{replica.mark}</span>}
           {replica.build && replica.build !== page.build
             && <span class="small faint build">build {visible(replica.build)}</span>}</td>

@@ -139,13 +139,17 @@ void Healing::on_loaded(const Result<>& loaded, const Bytes& membership) {
   if (!loaded || file.meta.index <= driver_.applied()) service_.set_membership(membership);
   if (!loaded) {
     log::error("replica", "a snapshot from a peer is not usable", {{"reason", loaded.error().message}});
-    put_aside(file);
+    store_.quarantine_later(file, [] {});
     replacing_.reset();
     source_since_ = world_.clock.now() - kAskAnother;
     return raise_floor(file.meta.index.next());
   }
   for (const storage::SnapshotFile& own : std::vector(store_.list())) {
-    if (own.meta.index == file.meta.index && own.name != file.name) put_aside(own);  // a start might prefer it
+    if (own.meta.index != file.meta.index || own.name == file.name) continue;
+    ++replacing_->quarantines;  // A start might prefer that file, so the repair is not complete while it is there.
+    store_.quarantine_later(own, alive_.guard([this] {
+      if (--replacing_->quarantines == 0) catch_up_.wake();
+    }));
   }
   if (!held_.empty() && CONCLAVE_PLANT(held_entry_dropped)) held_.pop_back();
   const auto progress =
@@ -166,12 +170,13 @@ env::Progress Healing::catch_up(Budget& budget) {
     replacing_->transactions += applier_.transactions();
     replacing_->payload_bytes += held_.front().payload.size();
   }
+  if (replacing_->quarantines > 0) return env::Progress::blocked;
   finish();
   return env::Progress::done;
 }
 
 void Healing::finish() {
-  const auto [file, transactions, payload_bytes] = *std::exchange(replacing_, std::nullopt);
+  const auto [file, transactions, payload_bytes, quarantines] = *std::exchange(replacing_, std::nullopt);
   held_bytes_ = 0;
   account();
   active_ = false;
@@ -184,12 +189,6 @@ void Healing::finish() {
              {"entries_behind_it", transactions},
              {"ms", (world_.clock.now() - began_).ms()}});
   handler_.on_healed(file, transactions, payload_bytes);
-}
-
-void Healing::put_aside(const storage::SnapshotFile& file) {
-  if (const auto aside = store_.quarantine(file); !aside) {
-    log::warning("replica", "cannot quarantine a snapshot", {{"reason", aside.error().message}});
-  }
 }
 
 void Healing::wait_for(std::string what) {

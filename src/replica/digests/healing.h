@@ -15,6 +15,7 @@
 #include <string>
 #include <vector>
 
+#include "base/alive.h"
 #include "env/world.h"
 #include "replica/digests/kept_state.h"
 #include "replica/log/driver.h"
@@ -83,7 +84,6 @@ class Healing {
   env::Progress catch_up(Budget& budget);
   void finish();
   void account();
-  void put_aside(const storage::SnapshotFile& file);
   void wait_for(std::string what);
   void give_up(std::string_view why);
 
@@ -122,11 +122,13 @@ class Healing {
     storage::SnapshotFile file;
     uint64_t transactions = 0;  // applied behind it
     uint64_t payload_bytes = 0;
+    size_t quarantines = 0;  // that have not completed
   };
   std::optional<Replacing> replacing_;
   env::Reservation memory_{world_.executor.memory(), env::Use::snapshots};
   env::Job catch_up_{world_.executor, "healing the state", [this](Budget& budget) { return catch_up(budget); },
                      env::Lane::applying};
+  Alive alive_;
 };
 
 }  // namespace conclave::replica

@@ -83,6 +83,7 @@ KeptState::KeptState(env::World& world, state::Service& service, Index applied, 
 
 KeptState::~KeptState() {
   *alive_ = false;
+  if (!finished_) world_.snapshot_worker.submit([writer = writer_] { writer->file.reset(); }, [] {});
 }
 
 void KeptState::write(Bytes slice, bool last) {

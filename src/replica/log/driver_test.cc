@@ -52,6 +52,8 @@ class SlowJournal final : public storage::Journal {
  public:
   explicit SlowJournal(std::deque<Task>* writes) : writes_(writes) {}
   void append(const consensus::Persist&, Task done) override { writes_->push_back(std::move(done)); }
+  void write_in_order(std::function<Result<>()> /*write*/, Task /*done*/) override {}
+  void begin_new_segment() override {}
   void release(Index) override {}
   void adapt(const storage::JournalBudget& /*budget*/) override {}
   storage::JournalUsage usage() const override { return {}; }

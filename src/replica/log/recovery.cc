@@ -50,12 +50,6 @@ const char* snapshot_directory(const Options& options) {
   return options.consensus.witness ? "witness" : "snapshots";
 }
 
-// A witness's journal is about as short as its log.
-uint64_t segment_bytes(const Options& options) {
-  if (!options.consensus.witness) return options.journal_segment_bytes;
-  return std::min(options.journal_segment_bytes, std::max<uint64_t>(options.witness_log_bytes / 4, 1 << 20));
-}
-
 Result<> load_log_start(storage::SnapshotStore& starts, const storage::SnapshotFile& file, state::Service& service) {
   Bytes state;
   auto loaded = starts.load(file, [&state](BytesView chunk) -> Result<> {
@@ -73,6 +67,12 @@ Result<> load_log_start(storage::SnapshotStore& starts, const storage::SnapshotF
 }
 
 }  // namespace
+
+// A witness's journal is about as short as its log.
+uint64_t journal_segment_bytes(const Options& options) {
+  if (!options.consensus.witness) return options.journal_segment_bytes;
+  return std::min(options.journal_segment_bytes, std::max<uint64_t>(options.witness_log_bytes / 4, 1 << 20));
+}
 
 Bytes witness_state(BytesView membership) {
   Bytes state;
@@ -124,6 +124,8 @@ Result<ReplicaOnDisk> recover(const env::World& world, const Options& options) {
     }
     // A snapshot of another cell: it is valid, and needed when the configuration is corrected.
     if (result.error().kind == ErrorKind::invalid_argument) return std::unexpected(result.error());
+    // Without a file descriptor, nothing is known about the file.
+    if (result.error().kind == ErrorKind::limit) return std::unexpected(result.error());
     CONCLAVE_PROBE("replica.snapshot-put-aside");
     log::error("replica", "quarantined a damaged snapshot", {{"file", file.name}, {"reason", result.error().message}});
     if (auto aside = recovered.snapshots->quarantine(file); !aside) return std::unexpected(aside.error());
@@ -183,7 +185,7 @@ Result<ReplicaOnDisk> recover(const env::World& world, const Options& options) {
                                         .replica = options.consensus.self,
                                         .engine = consensus::number_of(options.engine),
                                         .engine_title = consensus::title_of,
-                                        .segment_bytes = segment_bytes(options),
+                                        .segment_bytes = journal_segment_bytes(options),
                                         .slow_sync = options.slow_sync,
                                         .on_sync = options.on_sync,
                                         .waits_for_space = true},

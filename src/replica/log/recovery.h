@@ -39,4 +39,6 @@ Result<> check_loaded(const storage::SnapshotFile& file, const state::Service& s
 // What a witness writes in place of a state: the payload of the membership in force.
 Bytes witness_state(BytesView membership);
 
+uint64_t journal_segment_bytes(const Options& options);
+
 }  // namespace conclave::replica

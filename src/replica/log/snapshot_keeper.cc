@@ -82,11 +82,16 @@ void SnapshotKeeper::on_replayed(uint64_t transactions, uint64_t payload_bytes) 
 
 bool SnapshotKeeper::due() const {
   if (abandoned_) return false;
-  if (is_due_for_space_) return true;
+  if (is_due_for_space_ || needs_retry()) return true;
   if (transactions_since_ < options_.snapshot_entries && bytes_since_ < options_.snapshot_bytes) return false;
   // Replicas apply the same log: they take their turns, so that a cell is never slowed by all of them at once.
   const uint64_t turn = 8 + options_.consensus.self.value % 4;
   return log_since() * 100 * 8 >= state_bytes_ * options_.snapshot_share_percent * turn && !lags();
+}
+
+// Only a snapshot shows that the error has ended. One that lacks space waits for the budget instead.
+bool SnapshotKeeper::needs_retry() const {
+  return disk_error_ && disk_error_->kind != ErrorKind::no_space && !options_.consensus.witness && !lags();
 }
 
 // Whatever changed once is written again each time. When that has come to as much as the whole state, the next snapshot
@@ -335,6 +340,8 @@ void SnapshotKeeper::committed(Result<storage::SnapshotFile> file) {
                {"bytes", file->size},
                {"taken_over", job->taken_over + job->reused},
                {"ms", (now - job->began).ms()}});
+    disk_error_.reset();
+    completed_job_ = job_number_;
     newest_ = file->meta.index;
     newest_state_bytes_ = job->state_bytes;
     applied_bytes_at_newest_ = job->applied_bytes;
@@ -351,22 +358,32 @@ void SnapshotKeeper::committed(Result<storage::SnapshotFile> file) {
 
 void SnapshotKeeper::failed(const Error& error) {
   has_failed_ = true;
+  note_disk_error(error);
   if (error.kind == ErrorKind::no_space) newest_state_bytes_ = 0;  // The data may be less compressible than it was.
   retry_at_ = world_.clock.now() + kRetryAfterFailure;
   for (Wanted& wanted : std::exchange(wanted_, {})) wanted.done(std::unexpected(error));
 }
 
-void SnapshotKeeper::take(std::move_only_function<void(Result<storage::SnapshotFile>)> done) {
+void SnapshotKeeper::note_disk_error(const Error& error) {
+  const bool is_of_disk = error.kind == ErrorKind::io || error.kind == ErrorKind::no_space ||
+                          error.kind == ErrorKind::limit || error.kind == ErrorKind::not_found;
+  if (!is_of_disk || CONCLAVE_PLANT(snapshot_error_unreported)) return;
+  disk_error_ = error;
+  retry_at_ = world_.clock.now() + kRetryAfterFailure;
+  if (error.kind == ErrorKind::no_space) ++space_errors_;
+}
+
+void SnapshotKeeper::take(std::move_only_function<void(Result<storage::SnapshotFile>)> done, Age age) {
   const Index begun =
       driver_.is_within_entry() ? std::min(driver_.applied().next(), driver_.committed()) : driver_.applied();
-  wanted_.push_back({.at_least = begun, .done = std::move(done)});
+  wanted_.push_back({.at_least = begun, .first_job = age == Age::any ? 0 : job_number_ + 1, .done = std::move(done)});
 }
 
 void SnapshotKeeper::hand_out() {
   if (wanted_.empty() || store_.list().empty()) return;
   const storage::SnapshotFile newest = store_.list().front();
   for (Wanted& wanted : std::exchange(wanted_, {})) {
-    if (wanted.at_least <= newest.meta.index) {
+    if (wanted.at_least <= newest.meta.index && wanted.first_job <= completed_job_) {
       wanted.done(newest);
     } else {
       wanted_.push_back(std::move(wanted));
@@ -389,8 +406,10 @@ void SnapshotKeeper::release_journal() {
 void SnapshotKeeper::trim() {
   release_journal();
   if (store_.list().size() <= options_.snapshots_kept) return;
-  store_.purge(options_.snapshots_kept, [](Result<size_t> removed) {
-    if (!removed) log::warning("replica", "cannot purge snapshots", {{"reason", removed.error().message}});
+  store_.purge(options_.snapshots_kept, [this](const Result<size_t>& removed) {
+    if (removed) return;
+    log::warning("replica", "cannot purge snapshots", {{"reason", removed.error().message}});
+    note_disk_error(removed.error());
   });
 }
 
@@ -427,7 +446,9 @@ void SnapshotKeeper::keep_only_newest() {
 }
 
 SnapshotUsage SnapshotKeeper::usage() const {
-  SnapshotUsage usage{.bytes = job_ == nullptr ? 0 : job_->file_bytes, .newest_state_bytes = newest_state_bytes_};
+  SnapshotUsage usage{.bytes = job_ == nullptr ? 0 : job_->file_bytes,
+                      .newest_state_bytes = newest_state_bytes_,
+                      .space_errors = space_errors_};
   const std::vector<storage::SnapshotFile>& files = store_.list();
   for (size_t i = 0; i < files.size(); ++i) {
     usage.bytes += files[i].size;
@@ -449,6 +470,7 @@ void SnapshotKeeper::abandon() {
 void SnapshotKeeper::adopted(const storage::SnapshotFile& file, uint64_t state_bytes) {
   newest_state_bytes_ = state_bytes;
   applied_bytes_at_newest_ = applied_bytes_;
+  disk_error_.reset();
   newest_ = file.meta.index;
   base_ = file;
   pieces_ = {};

@@ -31,6 +31,7 @@ struct SnapshotUsage {
   uint64_t essential_bytes = 0;  // of the two newest, which are deleted only if the disk is full
   uint64_t newest_bytes = 0;
   uint64_t newest_state_bytes = 0;  // the memory of the state in the newest file, or 0 to assume no compression
+  uint64_t space_errors = 0;        // since the start
 };
 
 struct SnapshotBudget {
@@ -63,8 +64,9 @@ class SnapshotKeeper {
   // applied now is durable or has failed.
   void begin_now(std::move_only_function<void()> done);
   // Calls `done`, in a later turn, with a snapshot that has everything applied by now: if one is being taken, with the
-  // next. Nobody who writes waits for it, so it may take long.
-  void take(std::move_only_function<void(Result<storage::SnapshotFile>)> done);
+  // next. Nobody who writes waits for it, so it may take long. With Age::new_file, no existing file will do.
+  enum class Age : uint8_t { any, new_file };
+  void take(std::move_only_function<void(Result<storage::SnapshotFile>)> done, Age age = Age::any);
   // The state is about to be replaced: gives up a snapshot under way, and takes none until adopted().
   void abandon();
   // The state is that of a snapshot from elsewhere (start, peer), which took `state_bytes` of memory when it was
@@ -76,6 +78,10 @@ class SnapshotKeeper {
   SnapshotUsage usage() const;
   // Returns whether work is in progress, or about to begin, after which more of the journal can be released.
   bool is_freeing_space() const { return busy() || is_purging_ || (due() && !waits_after_failure()); }
+
+  // Records why a snapshot could not be written, received or deleted. The next success clears it.
+  void note_disk_error(const Error& error);
+  const std::optional<Error>& disk_error() const { return disk_error_; }
 
   Index newest() const { return newest_; }
   uint64_t log_bytes_since_newest() const { return applied_bytes_ - applied_bytes_at_newest_; }
@@ -97,10 +103,12 @@ class SnapshotKeeper {
   };
   struct Wanted {
     Index at_least;
+    uint64_t first_job = 0;
     std::move_only_function<void(Result<storage::SnapshotFile>)> done;
   };
 
   bool due() const;
+  bool needs_retry() const;
   bool lags() const;
   uint64_t log_since() const;
   bool is_paid() const;
@@ -133,6 +141,8 @@ class SnapshotKeeper {
   SnapshotBudget budget_;
   bool is_due_for_space_ = false;
   bool is_purging_ = false;
+  std::optional<Error> disk_error_;
+  uint64_t space_errors_ = 0;
   bool has_failed_ = false;       // the last attempt
   Index kept_alone_;              // Everything before this snapshot was deleted to free space.
   Instant began_at_{0};           // of the last snapshot
@@ -161,6 +171,7 @@ class SnapshotKeeper {
   env::Reservation log_memory_{world_.executor.memory(), env::Use::log};
   env::Reservation snapshot_memory_{world_.executor.memory(), env::Use::snapshots};
   std::unique_ptr<Job> job_;
+  uint64_t completed_job_ = 0;
   uint64_t job_number_ = 0;  // completions of an abandoned job find another number and do nothing
 };
 

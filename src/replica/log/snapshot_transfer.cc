@@ -18,6 +18,7 @@ constexpr Duration kRepeatPullsAfter = Duration::seconds(1);
 constexpr Duration kDownloadTimeout = Duration::seconds(3);
 // The data that arrives may belong to other messages. A whole chunk arrives within this time on any usable link.
 constexpr Duration kChunkTimeout = Duration::seconds(60);
+constexpr Duration kRetryAfterDiskError = Duration::millis(500);
 constexpr uint64_t kRangesAheadMin = 2;
 constexpr uint64_t kRangeBytesMin = 8 << 10;
 }  // namespace
@@ -80,7 +81,7 @@ void SnapshotTransfer::on(ReplicaId from, const wire::peer::SnapshotPull& pull) 
 }
 
 void SnapshotTransfer::on(ReplicaId from, const wire::peer::SnapshotOffer& offered) {
-  if (offered.cell != options_.cell) return;
+  if (offered.cell != options_.cell || world_.clock.now() < retry_at_) return;
   if (!incoming_ && is_of_use(offered.index)) return begin(from, offered);
   const bool has_progress = incoming_ && incoming_->this_second + incoming_->last_second > 0;
   const bool is_busy = incoming_ ? has_progress || incoming_->waits_for_disk() : is_closed();
@@ -160,6 +161,8 @@ void SnapshotTransfer::on(ReplicaId from, wire::peer::SnapshotChunk& chunk) {
 void SnapshotTransfer::on_written(const Result<>& written) {
   if (!written) {
     log::error("replica", "cannot store a snapshot from a peer", {{"reason", written.error().message}});
+    keeper_.note_disk_error(written.error());
+    retry_at_ = world_.clock.now() + kRetryAfterDiskError;
     incoming_.reset();
     return;
   }
@@ -175,7 +178,7 @@ void SnapshotTransfer::finish() {
     if (!file) {
       log::error("replica", "a snapshot from a peer is not usable",
                  {{"from", to_string(finished->from)}, {"reason", file.error().message}});
-      return;
+      return keeper_.note_disk_error(file.error());
     }
     const Index applied = driver_.applied();
     const bool ahead =

@@ -68,6 +68,7 @@ class SnapshotTransfer final : public env::PeerReceiver {
   Turns& turns_;
   Install install_;
   SnapshotUploads uploads_;
+  Instant retry_at_{0};
   std::unique_ptr<Incoming> incoming_;
   Index last_download_;
   std::optional<Index> wanted_from_;

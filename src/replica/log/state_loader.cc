@@ -7,7 +7,7 @@ namespace conclave::replica {
 namespace {
 
 constexpr size_t kLoadedByte = 16;  // the cost of a byte of small nodes
-constexpr size_t kCompression = 4;
+constexpr Duration kRetryOpenAfter = Duration::millis(100);
 
 }  // namespace
 
@@ -32,10 +32,14 @@ StateLoader::~StateLoader() = default;
 
 void StateLoader::load(const storage::SnapshotFile& file, const std::function<void()>& waits,
                        std::move_only_function<void(Result<>)> done) {
-  const uint64_t cost = file.size * kCompression * kLoadedByte + service_.memory_bytes();
-  if (std::cmp_less_equal(cost, 8 * executor_.jobs().slice())) {
+  const uint64_t cost = (file.state == nullptr ? 0 : file.state->size()) * kLoadedByte + service_.memory_bytes();
+  if (file.state != nullptr && std::cmp_less_equal(cost, 8 * executor_.jobs().slice())) {
     executor_.jobs().charge(cost);
-    return done(load_snapshot(store_, file, service_));
+    auto loader = service_.begin_load();
+    Result<> loaded = loader->feed(*file.state);
+    if (loaded) loaded = loader->finish();
+    loader.reset();
+    return done(check_loaded(file, service_, std::move(loaded)));
   }
   CONCLAVE_PROBE("replica.state-loaded-in-slices");
   load_.reset(new Load{.file = file, .next_chunk = store_.read_chunks(file), .done = std::move(done)});
@@ -49,6 +53,12 @@ void StateLoader::read_next() {
   load_->next.reset();
   load_->next_chunk([this, weak = std::weak_ptr(load_)](Result<std::optional<Bytes>> chunk) {
     if (weak.expired()) return;
+    if (!chunk && chunk.error().kind == ErrorKind::limit) {  // No file descriptor is free.
+      executor_.schedule(kRetryOpenAfter, [this, weak] {
+        if (!weak.expired()) read_next();
+      });
+      return;
+    }
     load_->next = std::move(chunk);
     job_.wake();
   });

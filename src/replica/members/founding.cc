@@ -132,12 +132,6 @@ Founding::Heard Founding::on_introduction(ReplicaId from, const Introduction& sa
   return news ? Heard::news : courtesy;
 }
 
-bool Founding::stop_awaiting_observers() {
-  if (!std::exchange(awaits_observers_, false) || founded() || !all_agree()) return false;
-  founders_ = would_found();
-  return true;
-}
-
 Waiting Founding::waits_for() const {
   if (lists_another_disk_) return {Wait::lost_disk, kLostDisk};
   if (founded_without_us_ != ReplicaId() || find(configured_, self_) == nullptr) {
@@ -175,8 +169,13 @@ Waiting Founding::waits_for() const {
     return {Wait::bootstrap,
             "replicas " + different + " are configured with a different member list than this replica"};
   if (silent.empty() && awaits_observers_) {
+    for (const Member& member : configured_) {
+      if (disk_of(member.id) == DiskId()) silent += (silent.empty() ? "" : ", ") + name_of(member.id);
+    }
     return {Wait::bootstrap,
-            "a new cell is bootstrapped in a few seconds, unless an observer has the data of an existing one"};
+            "a new cell is bootstrapped when its observers have connected too, because they may have the data of an "
+            "existing cell. Start them, or remove them from all configuration files; not connected yet: " +
+                (silent.empty() ? "none" : silent)};
   }
   return {Wait::bootstrap, "a new cell is bootstrapped when all its voters have connected; not connected yet: " +
                                (silent.empty() ? "none" : silent)};

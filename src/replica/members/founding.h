@@ -81,9 +81,6 @@ class Founding {
   };
   Heard on_introduction(ReplicaId from, const wire::peer::Introduction& introduction, bool cell_known);
 
-  // Ends the wait of Options::bootstrap_wait. Returns true if that has founded the cell.
-  bool stop_awaiting_observers();
-
   // Returns why this replica knows no cell yet.
   Waiting waits_for() const;
 

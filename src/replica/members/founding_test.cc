@@ -258,13 +258,13 @@ TEST(Founding, AnObserverKnowsOfTheCellWhoseVotersLostTheirDisks) {
   EXPECT_EQ(town.founded(), 1u);
 }
 
-TEST(Founding, VotersWaitAWhileForAnObserverThatMayHaveTheData) {
+TEST(Founding, VotersWaitForAnObserverThatMayHaveTheData) {
   Draws draws(1);
   Founding voter(kA, DiskId(1), {{kA}, {kB, false}}, {}, true, {}, draws, /*restored=*/false,
                  /*awaits_observers=*/true);
   EXPECT_FALSE(voter.founded());
-  EXPECT_TRUE(voter.stop_awaiting_observers());
-  EXPECT_TRUE(voter.founded());
+  const Founding without_repair(kA, DiskId(1), {{kA}, {kB, false}}, {}, true, {}, draws);
+  EXPECT_TRUE(without_repair.founded());
 }
 
 TEST(Founding, WhoKnowsAFoundingTakesNoOther) {

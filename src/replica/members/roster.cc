@@ -31,19 +31,20 @@ std::string names_of(const std::vector<consensus::Member>& members) {
 }  // namespace
 
 Roster::Roster(const env::World& world, Turns& turns, const Options& options, storage::Identity identity,
-               Founding founding, state::Service& service,
+               Founding founding, state::Service& service, storage::Journal& journal,
                std::function<void(const std::vector<consensus::Member>&)> on_founded,
-               std::function<void(const Error&)> on_failure)
+               std::function<void(const Error&)> on_foreign_data)
     : world_(world),
       turns_(turns),
       options_(options),
       service_(service),
+      journal_(journal),
       self_(options.consensus.self),
       identity_(std::move(identity)),
       founding_(std::move(founding)),
       members_(founding_.founders(), options.addresses, service),
       on_founded_(std::move(on_founded)),
-      on_failure_(std::move(on_failure)) {}
+      on_foreign_data_(std::move(on_foreign_data)) {}
 
 Roster::~Roster() {
   *alive_ = false;
@@ -99,7 +100,6 @@ void Roster::try_other_addresses(Instant now) {
 }
 
 void Roster::start() {
-  voters_met_at_ = world_.clock.now();
   next_address_ = world_.clock.now() + Duration::seconds(1);
   renew_peers();
   if (!cell_known())
@@ -151,11 +151,6 @@ void Roster::on_tick() {
     save_identity([] {});
   }
   const Instant time = world_.clock.now();
-  const auto is_absent = [this](const consensus::Member& one) {
-    return one.voter && founding_.disk_of(one.id) == consensus::DiskId();
-  };
-  if (!cell_known() && std::ranges::any_of(founding_.configured(), is_absent)) voters_met_at_ = time;
-  if (time - voters_met_at_ >= options_.bootstrap_wait && founding_.stop_awaiting_observers()) finish_founding();
   try_other_addresses(time);
   if (std::ranges::any_of(leavers_, [&](const auto& leaver) { return leaver.second <= time; })) renew_peers();
 }
@@ -236,7 +231,7 @@ void Roster::note_listed() {
 void Roster::note_cell(CellUid uid) {
   if (uid == CellUid() || uid == identity_.uid) return;
   if (identity_.uid != CellUid()) {
-    return on_failure_(
+    return on_foreign_data_(
         {ErrorKind::invalid_argument,
          "the data directory belongs to another cell than the replicated state (expected cell identity " +
              uid_text(uid) + ", not " + uid_text(identity_.uid) +
@@ -259,16 +254,11 @@ void Roster::probe_configured(bool on) {
 }
 
 void Roster::save_identity(Task then) {
-  auto saved = std::make_shared<Result<>>();
-  world_.journal_worker.submit(
-      [files = &world_.journal_files, identity = identity_, saved] {
-        *saved = storage::save_identity(*files, storage::kJournalDirectory, identity);
+  journal_.write_in_order(
+      [&files = world_.journal_files, identity = identity_] {
+        return storage::save_identity(files, storage::kJournalDirectory, identity);
       },
-      [this, alive = alive_, saved, then = std::move(then)]() mutable {
-        if (!*alive) return;
-        if (!*saved) return on_failure_(saved->error());
-        then();
-      });
+      std::move(then));
 }
 
 // Connects to the cell's members, or to those of the configuration while none are known. A removed replica stays

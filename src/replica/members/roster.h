@@ -16,17 +16,19 @@
 #include "replica/options.h"
 #include "replica/turns.h"
 #include "storage/identity.h"
+#include "storage/journal/journal.h"
 #include "wire/peer/introduction.h"
 
 namespace conclave::replica {
 
 class Roster final : public env::PeerReceiver {
  public:
-  // `on_founded`: this replica knows now, and its disk too, that it is a founder. `on_failure`: its disk cannot keep
-  // that, or (invalid_argument) belongs to another cell than the state.
+  // `on_founded`: this replica knows now, and its disk too, that it is a founder. `on_foreign_data`: its disk belongs
+  // to another cell than the state.
   Roster(const env::World& world, Turns& turns, const Options& options, storage::Identity identity, Founding founding,
-         state::Service& service, std::function<void(const std::vector<consensus::Member>&)> on_founded,
-         std::function<void(const Error&)> on_failure);
+         state::Service& service, storage::Journal& journal,
+         std::function<void(const std::vector<consensus::Member>&)> on_founded,
+         std::function<void(const Error&)> on_foreign_data);
   ~Roster() override;
 
   // Receives the ranks that peers send.
@@ -48,6 +50,8 @@ class Roster final : public env::PeerReceiver {
   void note_cell(CellUid uid);
   // Records that this disk must not be used again, then calls `then`.
   void mark_outdated(Task then);
+  // Calls `then` when the identity is durable. Later entries of the journal wait for that.
+  void save_identity(Task then);
   // While this is on, the replicas of the configuration are peers, even if the cell does not list them.
   void probe_configured(bool on);
 
@@ -101,19 +105,17 @@ class Roster final : public env::PeerReceiver {
   void introduce(ReplicaId to);
   void introduce_to_all();
   void note_listed();
-  // `then`: on the loop, when the identity is durable.
-  void save_identity(Task then);
   void renew_peers();
 
   const env::World& world_;
   Turns& turns_;
   const Options& options_;
   const state::Service& service_;
+  storage::Journal& journal_;
   const ReplicaId self_;
   storage::Identity identity_;  // as the disk has it, or will when what is under way is done
   Founding founding_;
   Members members_;
-  Instant voters_met_at_{0};                   // Options::bootstrap_wait counts from this time.
   std::set<ReplicaId> at_configured_address_;  // These peers are dialled there, instead of at their listed address.
   Instant next_address_{0};
   uint64_t address_rounds_ = 0;
@@ -121,7 +123,7 @@ class Roster final : public env::PeerReceiver {
   bool compared_ = false;                 // with the configuration
   std::map<ReplicaId, Instant> leavers_;  // no members any more, and to be parted from then
   const std::function<void(const std::vector<consensus::Member>&)> on_founded_;
-  const std::function<void(const Error&)> on_failure_;
+  const std::function<void(const Error&)> on_foreign_data_;
   std::function<void(ReplicaId, uint32_t)> on_rank_;
   std::function<void(ReplicaId, const std::string&)> on_healthy_;
   std::function<void(ReplicaId)> on_suspicion_;

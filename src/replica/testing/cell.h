@@ -41,7 +41,11 @@ class TestCell {
  public:
   static constexpr uint16_t kPeerPort = 2888;
 
-  explicit TestCell(uint64_t seed, uint8_t replicas = 3, std::function<void(Options&)> adjust = {}) : world(seed) {
+  using Boot = std::function<std::shared_ptr<TestProcess>(ReplicaId, const env::World&, const Options&)>;
+
+  explicit TestCell(uint64_t seed, uint8_t replicas = 3, std::function<void(Options&)> adjust = {},
+                    const Boot& boot = {})
+      : world(seed) {
     for (uint8_t id = 1; id <= replicas; ++id) ids.push_back(ReplicaId(id));
     for (const ReplicaId id : ids) {
       Options options{.cell = CellId(42)};
@@ -52,7 +56,9 @@ class TestCell {
       }
       options.journal_segment_bytes = 1 << 20;
       if (adjust) adjust(options);
-      world.host(id).boot([options](const env::World& env) { return std::make_shared<TestProcess>(env, options); });
+      world.host(id).boot([id, options, boot](const env::World& env) {
+        return boot ? boot(id, env, options) : std::make_shared<TestProcess>(env, options);
+      });
     }
   }
 

@@ -99,6 +99,7 @@ class FakeReplica final : public ReplicaPort, private state::Admission {
     out.ballot = ballot;
     out.proposals = proposals;
     out.peers = peers;
+    out.disk = disk;
     out.sessions_global = service_.sessions().size();
     out.outside = !waits_for.empty();
     out.bootstrapping = bootstrapping;
@@ -215,6 +216,7 @@ class FakeReplica final : public ReplicaPort, private state::Admission {
   std::string ballot = "1.1";
   MessageSizes proposals;
   std::vector<PeerStatus> peers;
+  DiskStatus disk;
   std::string waits_for;
   bool bootstrapping = false;
   std::vector<state::Request> requests;

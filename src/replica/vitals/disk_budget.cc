@@ -31,7 +31,7 @@ DiskBudget budget_for(const DiskUse& use) {
           .journal = {.segment_bytes_max = use.journal_room / 32, .bytes_max = for_journal, .is_tight = is_tight},
           .snapshots = {.log_bytes_max = use.journal_room / 16,
                         .is_tight = is_tight,
-                        .is_full = is_full || use.journal.lacks_space,
+                        .is_full = is_full || use.journal.lacks_space(),
                         .has_room = use.in_data_directory() + next < use.data_room}};
 }
 

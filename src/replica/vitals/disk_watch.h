@@ -1,16 +1,18 @@
 // Watches a replica's disks: it measures their free space, holds the journal and the snapshots to the budget, and
-// notices syncs that do not complete. While the journal is idle it syncs a small file, so that a hung disk is found
-// before an election needs it. Loop thread only; all disk calls run on the workers.
+// notices syncs that do not complete. While the journal is idle it syncs a small file, so that a hung or failed disk is
+// found before an election needs it. Loop thread only; all disk calls run on the workers.
 #pragma once
 
 #include <cstdint>
 #include <optional>
+#include <string>
 
 #include "base/alive.h"
 #include "env/world.h"
 #include "replica/log/snapshot_keeper.h"
 #include "replica/options.h"
 #include "replica/vitals/disk_budget.h"
+#include "replica/vitals/room_meter.h"
 #include "replica/vitals/stall.h"
 
 namespace conclave::replica {
@@ -19,7 +21,7 @@ class DiskWatch {
  public:
   DiskWatch(const env::World& world, const Options& options, const state::Service& service, storage::Journal& journal,
             SnapshotKeeper& keeper)
-      : world_(world), interval_(options.disk_check_interval), service_(service), journal_(journal), keeper_(keeper) {}
+      : world_(world), options_(options), service_(service), journal_(journal), keeper_(keeper) {}
 
   // `is_urgent`: a peer needs to know whether this disk is faster than its own.
   // `is_dispensable`: the other voters are a healthy quorum.
@@ -32,28 +34,31 @@ class DiskWatch {
   bool journal_lacks_space() const { return journal_lacks_space_ || is_journal_held_; }
   // Returns 0 if the disk is full.
   uint64_t state_bytes_max() const { return journal_lacks_space_ ? 0 : budget_.state_bytes_max; }
+  bool is_full() const { return state_bytes_max() == 0 || (journal_error_ && !journal_fails()); }
+  // The journal cannot be written, although there is space.
+  bool journal_fails() const { return journal_error_ && journal_error_->kind != ErrorKind::no_space; }
+  // Returns the error of a file operation that has not succeeded since, or an empty text. A full disk is not an error.
+  std::string error() const;
   // Returns that of the fuller disk, or nothing before the first measurement.
   std::optional<uint64_t> free_bytes() const { return free_bytes_; }
 
  private:
-  struct Rooms {
-    uint64_t data = 0;
-    uint64_t journal = 0;
-  };
-
   DiskUse use() const;
-  void measure();
+  void measure(const DiskUse& now);
   void probe();
 
   const env::World& world_;
-  const Duration interval_;
+  const Options& options_;
+  const Duration interval_ = options_.disk_check_interval;
   const state::Service& service_;
   storage::Journal& journal_;
   SnapshotKeeper& keeper_;
 
   DiskBudget budget_;
-  // The larger of the last two measurements counts, because the space of a deleted file is freed gradually.
-  Rooms rooms_, rooms_before_;
+  RoomMeter journal_room_{options_.disk_bytes};
+  RoomMeter data_room_{options_.disk_bytes};  // It is unused unless the journal has a directory of its own.
+  uint64_t journal_space_errors_ = 0, snapshot_space_errors_ = 0;
+  std::optional<Error> journal_error_, probe_error_, data_error_;
   std::optional<uint64_t> free_bytes_;
   bool journal_lacks_space_ = false;
   bool is_journal_held_ = false;
@@ -64,7 +69,8 @@ class DiskWatch {
   Stall journal_disk_, data_disk_;
   bool is_probing_ = false;
   uint64_t probes_ = 0;  // that succeeded
-  uint64_t syncs_ = 0;   // of the journal and of probes
+  uint64_t journal_syncs_ = 0;
+  uint64_t syncs_ = 0;  // of the journal and of probes
   Duration idle_for_{0};
   Alive alive_;
 };

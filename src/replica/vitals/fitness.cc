@@ -5,7 +5,9 @@
 namespace conclave::replica {
 
 Ailment Fitness::diagnose(const Symptoms& symptoms) const {
+  if (failing_for_ >= timeout_) return Ailment::disk_error;
   if (full_for_ >= timeout_) return Ailment::disk_full;
+  if (symptoms.has_disk_error) return Ailment::none;  // A journal that waits for the error to end has not stalled.
   const Duration limit = std::clamp(symptoms.sync_time_of_others.value_or(timeout_ * 5) * 4, timeout_, timeout_ * 5);
   if (symptoms.journal_disk.current() >= limit) {
     return symptoms.journal_lacks_space ? Ailment::disk_full : Ailment::disk_stalled;
@@ -28,6 +30,7 @@ void Fitness::sample(const Symptoms& symptoms, Duration elapsed) {
   has_master_ = symptoms.has_master;
   if (symptoms.applied >= next_to_apply_) next_to_apply_ = symptoms.cell_committed;
   count(&full_for_, symptoms.is_disk_full);
+  count(&failing_for_, symptoms.has_disk_error);
   const std::optional<Duration> others = symptoms.sync_time_of_others;
   count(&others_healthy_for_, others && *others <= std::max(timeout_, symptoms.journal_disk.recent() / 4));
 

@@ -27,6 +27,7 @@ struct Symptoms {
   Stall journal_disk = {};
   Stall data_disk = {};
   bool is_disk_full = false;
+  bool has_disk_error = false;
   bool journal_lacks_space = false;
   bool has_work_to_apply = false;
   bool has_master = true;
@@ -55,7 +56,7 @@ class Fitness {
   const Duration timeout_;
   const Duration lag_max_;
   Stall applying_;
-  Duration full_for_{0}, others_healthy_for_{0}, calm_for_{0};
+  Duration full_for_{0}, failing_for_{0}, others_healthy_for_{0}, calm_for_{0};
   Index next_to_apply_;  // The replica has known for `behind_for_` that this much is committed.
   Duration behind_for_{0};
   Ailment ailment_ = Ailment::none;

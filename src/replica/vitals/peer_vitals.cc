@@ -15,7 +15,8 @@ constexpr Duration kUrgentVitalsInterval = Duration::millis(100);
 
 bool is_news(const Vitals& before, const Vitals& now) {
   const auto essence = [](const Vitals& v) {
-    return std::tuple(v.ailment, v.has_failed, v.may_vote, v.may_lead, v.serves_locks, v.state_bytes_max == 0);
+    return std::tuple(v.ailment, v.has_failed, v.may_vote, v.may_lead, v.serves_locks, v.refuses_clients,
+                      v.state_bytes_max == 0);
   };
   return essence(before) != essence(now) || before.hears != now.hears;
 }
@@ -41,9 +42,11 @@ void PeerVitals::publish(Vitals own, Duration elapsed) {
   own_ = std::move(own);
   if (!is_due) return;
   sent_at_ = now;
-  const Bytes frame = encode(own_);
   for (const auto& [id, peer] : peers_) {
-    if (sends_vitals(id)) world_.peers.send(id, frame, env::PeerLane::urgent);
+    if (!sends_vitals(id)) continue;
+    Vitals sent = own_;
+    if ((world_.peers.features(id) & env::kHearsRefusals) == 0) sent.refuses_clients = false;
+    world_.peers.send(id, encode(sent), env::PeerLane::urgent);
   }
 }
 
@@ -115,6 +118,14 @@ bool PeerVitals::could_lead(ReplicaId peer) const {
 bool PeerVitals::hears_all_voters_of(ReplicaId peer) const {
   const auto is_missed = [this](ReplicaId id) { return roster_.current().is_voter(id) && !hears(id); };
   return of(peer) == nullptr || std::ranges::none_of(of(peer)->hears, is_missed);
+}
+
+size_t PeerVitals::count_listeners_of(ReplicaId peer) const {
+  const auto listens = [&](const auto& other) {
+    const Vitals* const vitals = of(other.first);
+    return other.first == peer || vitals == nullptr || std::ranges::count(vitals->hears, peer) > 0;
+  };
+  return static_cast<size_t>(std::ranges::count_if(peers_, listens));
 }
 
 uint64_t PeerVitals::state_bytes_max_of_quorum() const {

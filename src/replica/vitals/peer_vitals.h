@@ -33,6 +33,11 @@ class PeerVitals final : public env::PeerReceiver {
   bool could_lead(ReplicaId peer) const;
   // Returns whether this replica hears every voter that the peer hears.
   bool hears_all_voters_of(ReplicaId peer) const;
+  // Returns how many connected peers do not report that they miss this one, which includes itself.
+  size_t count_listeners_of(ReplicaId peer) const;
+  wire::admin::Ailment ailment_of(ReplicaId id) const {
+    return of(id) == nullptr ? wire::admin::Ailment::none : of(id)->ailment;
+  }
   bool serves_locks(ReplicaId id) const { return of(id) == nullptr || of(id)->serves_locks; }
 
   // Returns the largest state that the disks of a quorum can hold. One small disk must not stop the cell.

@@ -8,8 +8,9 @@
 
 namespace conclave::replica {
 
-void ProgressWatch::sample(bool has_work_to_apply, bool has_master, bool may_lead) {
+void ProgressWatch::sample(bool has_work_to_apply, bool has_master, bool may_lead, bool is_current) {
   const Instant now = clock_.now();
+  const bool was_paused = now - sampled_at_ > CatchUp::kShortRound;
   // Time during which the process did not run says nothing about its disk or its peers.
   const Duration elapsed = std::min(now - std::exchange(sampled_at_, now), kInterval * 2 + options_.consensus.tick);
   const consensus::EngineStatus engine = driver_.status();
@@ -18,11 +19,17 @@ void ProgressWatch::sample(bool has_work_to_apply, bool has_master, bool may_lea
   disk_.sample(elapsed, /*is_urgent=*/slowest_peer > kInterval + disk_.journal_disk().recent() * 4,
                /*is_dispensable=*/others.has_value());
 
+  // After a pause, the replica first has to hear how much it has missed.
+  if (was_paused) resumed_at_ = now;
+  catch_up_.sample(driver_.applied(), engine.cell_committed, elapsed);
+  if (resumed_at_ && now - *resumed_at_ < options_.consensus.election_timeout_min) catch_up_.restart();
+
   const Ailment before = fitness_.ailment();
   fitness_.sample(
       {.journal_disk = CONCLAVE_PLANT(unfinished_sync_not_measured) ? Stall() : disk_.journal_disk(),
        .data_disk = disk_.data_disk(),
-       .is_disk_full = disk_.state_bytes_max() == 0,
+       .is_disk_full = disk_.is_full(),
+       .has_disk_error = disk_.journal_fails(),
        .journal_lacks_space = disk_.journal_lacks_space(),
        .has_work_to_apply = has_work_to_apply,
        .has_master = has_master,
@@ -34,14 +41,16 @@ void ProgressWatch::sample(bool has_work_to_apply, bool has_master, bool may_lea
   log_change(before);
 
   const bool has_no_limit = options_.consensus.witness && disk_.state_bytes_max() > 0;
-  peers_.publish({.ailment = fitness_.ailment(),
+  const bool only_lacks_files = fitness_.ailment() == Ailment::none && !files_.loss().empty();
+  peers_.publish({.ailment = only_lacks_files ? Ailment::files_missing : fitness_.ailment(),
                   .has_failed = fitness_.has_failed(),
                   .may_vote = engine.damaged == 0 && !roster_.waits_for(),
                   .may_lead = may_lead,
                   .serves_locks = options_.serves_locks(),
                   .sync_time = disk_.journal_disk().recent(),
                   .syncs = disk_.syncs(),
-                  .state_bytes_max = has_no_limit ? UINT64_MAX : disk_.state_bytes_max()},
+                  .state_bytes_max = has_no_limit ? UINT64_MAX : disk_.state_bytes_max(),
+                  .refuses_clients = !is_current || options_.refuses_connections()},
                  elapsed);
   state_bytes_max_ = peers_.state_bytes_max_of_quorum();
   move_goal(engine);
@@ -57,6 +66,7 @@ void ProgressWatch::log_change(Ailment before) const {
   const Ailment ailment = fitness_.ailment();
   if (ailment == before) return;
   if (ailment == Ailment::none) return log::info("health", "this replica has recovered");
+  if (ailment == Ailment::disk_error) return log::error("health", "the disk has failed", {{"reason", disk_.error()}});
   const bool is_data_disk = disk_.data_disk().current() > disk_.journal_disk().recent();
   log::error("health",
              ailment == Ailment::disk_stalled ? "the disk has stalled: a sync has not completed"
@@ -81,7 +91,9 @@ DiskStatus ProgressWatch::disk_status() const {
   return {.free_bytes = disk_.free_bytes(),
           .journal_bytes = driver_.journal().usage().bytes_on_disk,
           .snapshot_bytes = keeper_.usage().bytes,
-          .has_refused = refused_at_ && clock_.now() - *refused_at_ < Duration::seconds(60)};
+          .has_refused = refused_at_ && clock_.now() - *refused_at_ < Duration::seconds(60),
+          .error = disk_.error(),
+          .loss = files_.loss()};
 }
 
 }  // namespace conclave::replica

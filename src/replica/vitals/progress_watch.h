@@ -7,7 +7,9 @@
 
 #include "replica/log/driver.h"
 #include "replica/replica_port.h"
+#include "replica/vitals/catch_up.h"
 #include "replica/vitals/disk_watch.h"
+#include "replica/vitals/file_check.h"
 #include "replica/vitals/fitness.h"
 #include "replica/vitals/peer_vitals.h"
 
@@ -16,12 +18,13 @@ namespace conclave::replica {
 class ProgressWatch {
  public:
   ProgressWatch(const env::World& world, const Options& options, const state::Service& service, const Roster& roster,
-                Driver& driver, SnapshotKeeper& keeper)
+                Driver& driver, SnapshotKeeper& keeper, const FileCheck& files)
       : clock_(world.clock),
         options_(options),
         roster_(roster),
         driver_(driver),
         keeper_(keeper),
+        files_(files),
         disk_(world, options, service, driver.journal(), keeper),
         peers_(world, options, roster),
         fitness_(std::max(options.stall_timeout > Duration{0} ? options.stall_timeout
@@ -32,8 +35,11 @@ class ProgressWatch {
 
   env::PeerReceiver* receiver() { return &peers_; }
   bool is_due() const { return clock_.now() - sampled_at_ >= kInterval; }
-  // `may_lead`: the replica serves, and its state and log are intact.
-  void sample(bool has_work_to_apply, bool has_master, bool may_lead);
+  // `may_lead`: the replica serves, and its state and log are intact. `is_current`: it serves and has caught up.
+  void sample(bool has_work_to_apply, bool has_master, bool may_lead, bool is_current);
+
+  void restart_catching_up() { catch_up_.restart(); }
+  bool is_behind() const { return catch_up_.is_behind(driver_.applied(), driver_.status().cell_committed); }
 
   const Fitness& fitness() const { return fitness_; }
   const PeerVitals& peers() const { return peers_; }
@@ -61,10 +67,13 @@ class ProgressWatch {
   const Roster& roster_;
   const Driver& driver_;
   const SnapshotKeeper& keeper_;
+  const FileCheck& files_;
   DiskWatch disk_;
   PeerVitals peers_;
   Fitness fitness_;
+  CatchUp catch_up_;
   Instant sampled_at_;
+  std::optional<Instant> resumed_at_;
   uint64_t state_bytes_max_ = UINT64_MAX;
   Index goal_, next_goal_;
   Instant goal_moves_at_{0};

@@ -53,6 +53,7 @@ admin::Member reported_member(const PeerStatus& peer) {
                                     .has_failed = peer.vitals->has_failed,
                                     .may_vote = peer.vitals->may_vote,
                                     .serves_locks = peer.vitals->serves_locks,
+                                    .refuses_clients = peer.vitals->refuses_clients,
                                     .syncs = peer.vitals->syncs};
   for (const ReplicaId id : peer.vitals->hears) member.progress->hears.push_back(number_of(id));
   return member;
@@ -69,6 +70,7 @@ admin::ReplicaStatus report_of(const ReplicaPort& replica) {
       .data_format_max = std::to_underlying(kNewestDataFormat),
       .role = reported_role(status, replica.serving()),
       .serves = replica.serving(),
+      .is_catching_up = status.is_catching_up,
       .waiting = {status.wait, status.waits_for},
       .log = admin::Log{status.committed.value, status.applied.value, status.last.value, status.snapshot.value},
       .zxid = status.zxid.value,
@@ -77,7 +79,9 @@ admin::ReplicaStatus report_of(const ReplicaPort& replica) {
                     digests.kept},
       .disk = {.sync_p99_us = status.syncs.p99.us,
                .free_bytes = status.disk.free_bytes,
-               .has_refused = status.disk.has_refused},
+               .has_refused = status.disk.has_refused,
+               .error = status.disk.error,
+               .loss = status.disk.loss},
       .memory = {.bytes = replica.state().memory_bytes()}};
   if (status.master != ReplicaId()) report.master = number_of(status.master);
   for (const PeerStatus& peer : status.peers) {

@@ -117,6 +117,7 @@ void WitnessLog::written(wire::peer::LogStart start, Result<storage::SnapshotFil
   if (!file) {
     log::error("replica", "this witness cannot save the file that records where its log starts",
                {{"reason", file.error().message}});
+    keeper_.note_disk_error(file.error());
     retry_at_ = world_.clock.now() + kRetryOfLogStart;
     return want(std::move(start));
   }

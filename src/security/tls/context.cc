@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <fmt/format.h>
 #include <openssl/err.h>
+#include <openssl/x509v3.h>
 #include <string_view>
 #include <utility>
 
@@ -71,6 +72,18 @@ Result<> show(SSL_CTX* context, const Identity& identity, const std::string& nam
   return taken ? Result<>() : refused(name);
 }
 
+// A certificate also ends with the intermediate CA that has issued it. Above that, clients may know another path.
+const ASN1_TIME* end_of(const Identity& identity) {
+  const ASN1_TIME* of_issuer = nullptr;
+  for (const CertificatePtr& one : identity.chain) {
+    if (X509_check_issued(one.get(), identity.certificate.get()) != X509_V_OK) continue;
+    const ASN1_TIME* const end = X509_get0_notAfter(one.get());
+    if (of_issuer == nullptr || ASN1_TIME_compare(end, of_issuer) > 0) of_issuer = end;
+  }
+  const ASN1_TIME* const own = X509_get0_notAfter(identity.certificate.get());
+  return of_issuer != nullptr && ASN1_TIME_compare(of_issuer, own) < 0 ? of_issuer : own;
+}
+
 Result<> trust(SSL_CTX* context, const StoreFile& file) {
   const auto authorities = read_authorities(file);
   if (!authorities) return std::unexpected(authorities.error());
@@ -122,8 +135,8 @@ Result<std::shared_ptr<const Context>> Context::make(const Credentials& credenti
       return std::unexpected(shown.error());
     }
     made->subject_ = subject_of(identity->certificate.get());
-    made->expires_ = text_of(X509_get0_notAfter(identity->certificate.get()));
-    made->expires_s_ = seconds_of(X509_get0_notAfter(identity->certificate.get()));
+    made->expires_ = text_of(end_of(*identity));
+    made->expires_s_ = seconds_of(end_of(*identity));
   }
   made->client_certificates_ = credentials.client_certificates;
   made->client_addresses_ = credentials.client_addresses;

@@ -45,11 +45,14 @@ Result<> ClientsPart::start() {
   return tls_.encrypted() == nullptr ? Result<>() : server_->listen(*tls_.encrypted(), secure_);
 }
 
+bool ClientsPart::refuses_connections() const {
+  return server_ != nullptr && server_->is_full();
+}
+
 void ClientsPart::describe(wire::admin::ReplicaStatus* status) const {
   const frontend::zookeeper::Login& login = settings_.login;
   status->services.has_super_user =
       !settings_.super_digest.empty() || !login.super_users.empty() || !login.super_subject.empty();
-  status->services.refuses_connections |= server_->is_full();
   if (!server_->read_only_mode()) return;
   status->role = wire::admin::Role::read_only;
   status->serves = true;

@@ -25,6 +25,7 @@ Result<> EtcdPart::start() {
                               .state_bytes_max = state_bytes_max_,
                               .hand_over = [this](ReplicaId to) { return replica_.replica().hand_over(to); },
                               .metrics = metrics_,
+                              .why_not_ready = why_not_ready_,
                               .tenants = tenants_.get()},
       std::move(options));
   if (auto listening = server_->listen(settings_.tls && settings_.port != 0 ? *tls_.encrypted() : world_.network());
@@ -43,7 +44,10 @@ Result<> EtcdPart::start() {
 
 void EtcdPart::describe(wire::admin::ReplicaStatus* status) const {
   status->services.has_etcd = settings_.port != 0;
-  status->services.refuses_connections |= server_->figures().connections >= settings_.options.limits.connections_max;
+}
+
+bool EtcdPart::refuses_connections() const {
+  return server_ != nullptr && server_->figures().connections >= settings_.options.limits.connections_max;
 }
 
 std::vector<PartFigures> EtcdPart::figures() const {

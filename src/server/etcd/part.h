@@ -24,12 +24,14 @@ class EtcdPart final : public Part {
  public:
   // `state_bytes_max`: as the evaluator has it. References outlive *this.
   EtcdPart(const EtcdSettings& settings, std::string data_directory, std::function<uint64_t()> state_bytes_max,
-           std::function<std::string()> metrics, std::shared_ptr<const tenants::Tenants> tenants, os::World& world,
-           ReplicaPart& replica, AuditPart& audit, TlsPart& tls)
+           std::function<std::string()> metrics, std::function<std::string()> why_not_ready,
+           std::shared_ptr<const tenants::Tenants> tenants, os::World& world, ReplicaPart& replica, AuditPart& audit,
+           TlsPart& tls)
       : settings_(settings),
         data_directory_(std::move(data_directory)),
         state_bytes_max_(std::move(state_bytes_max)),
         metrics_(std::move(metrics)),
+        why_not_ready_(std::move(why_not_ready)),
         tenants_(std::move(tenants)),
         world_(world),
         replica_(replica),
@@ -39,6 +41,7 @@ class EtcdPart final : public Part {
   Result<> start() override;
   void stop() override { server_->stop(); }
   void describe(wire::admin::ReplicaStatus* status) const override;
+  bool refuses_connections() const override;
   std::vector<PartFigures> figures() const override;
   std::vector<process::Metric> exported_metrics() const override;
 
@@ -53,7 +56,7 @@ class EtcdPart final : public Part {
   const EtcdSettings& settings_;
   const std::string data_directory_;
   const std::function<uint64_t()> state_bytes_max_;
-  const std::function<std::string()> metrics_;
+  const std::function<std::string()> metrics_, why_not_ready_;
   const std::shared_ptr<const tenants::Tenants> tenants_;  // null without a tenants file
   os::World& world_;
   ReplicaPart& replica_;

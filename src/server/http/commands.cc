@@ -51,8 +51,8 @@ void configuration(const Asked& asked, OrderedJson& out) {
 }
 
 void dirs(const Asked& asked, OrderedJson& out) {
-  out["datadir_size"] = asked.process.files.snapshot_bytes;
-  out["logdir_size"] = asked.process.files.journal_bytes;
+  out["datadir_size"] = asked.figures.replica.disk.snapshot_bytes;
+  out["logdir_size"] = asked.figures.replica.disk.journal_bytes;
 }
 
 void environment(const Asked& asked, OrderedJson& out) {
@@ -108,8 +108,8 @@ void server_stats(const Asked& asked, OrderedJson& out) {
       {"packets_received", s.received},
       {"client_response_stats", sizes(s.responses)},
       {"server_state", name_of(asked.figures.mode)},
-      {"data_dir_size", asked.process.files.snapshot_bytes},
-      {"log_dir_size", asked.process.files.journal_bytes},
+      {"data_dir_size", asked.figures.replica.disk.snapshot_bytes},
+      {"log_dir_size", asked.figures.replica.disk.journal_bytes},
       {"last_processed_zxid", asked.figures.replica.zxid.value},
       {"outstanding_requests", s.outstanding},
       {"min_latency", s.latencies.min_ms},

@@ -198,6 +198,8 @@ bool HttpServer::start_daemon() {
   if (tls_) {
     for (const std::string& version : tls_->versions)
       priorities += ":+VERS-TLS" + version.substr(version.find('v') + 1);
+    if (!tls_->ciphers.empty()) priorities += ":-KX-ALL:+ECDHE-ECDSA:+ECDHE-RSA:-CIPHER-ALL";
+    for (const std::string& cipher : tls_->ciphers) priorities += ":+" + cipher;
     options.insert(options.end(), {{MHD_OPTION_HTTPS_MEM_CERT, 0, tls_->certificate.data()},
                                    {MHD_OPTION_HTTPS_MEM_KEY, 0, tls_->key.data()},
                                    {MHD_OPTION_HTTPS_PRIORITIES, 0, priorities.data()}});

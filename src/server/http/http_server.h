@@ -65,8 +65,9 @@ struct HttpLimits {
 };
 
 struct HttpTls {
-  std::string certificate, key;       // PEM
-  std::vector<std::string> versions;  // "TLSv1.3"
+  std::string certificate, key;           // PEM
+  std::vector<std::string> versions;      // "TLSv1.3"
+  std::vector<std::string> ciphers = {};  // as GnuTLS names them; empty: its defaults
   friend bool operator==(const HttpTls&, const HttpTls&) = default;
 };
 

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "base/log.h"
-#include "health/verdict.h"
+#include "health/readiness.h"
 #include "server/http/commands.h"
 #include "server/http/metrics.h"
 #include "server/http/proxies.h"
@@ -28,10 +28,10 @@ std::string command_links() {
   return out;
 }
 
-// It reads no directory, so it works while the disk hangs. It reuses the memory of `text`, which can be megabytes.
+// It reuses the memory of `text`, which can be megabytes.
 std::string metrics_text(const Figures& figures, const frontend::zookeeper::Settings& settings, std::string text = {}) {
   text.clear();
-  text += prometheus_text(metrics_of(figures, {.files = settings.open_files(), .usage = process::read_usage()}));
+  text += prometheus_text(metrics_of(figures, process_usage(settings)));
   if (figures.tenant_metrics != nullptr) text += *figures.tenant_metrics;
   return text;
 }

@@ -34,7 +34,7 @@ class MonitoringTest : public testing::Test {
     settings.data_directory = "/data";
     settings.listen = {{"", 2181}};
     settings.environment_lines = [] { return std::vector<std::string>{"os.name=Linux"}; };
-    settings.process_figures = [] { return zookeeper::ProcessFigures{.snapshot_bytes = 7, .journal_bytes = 8}; };
+    replica.disk = {.journal_bytes = 8, .snapshot_bytes = 7};
     server = std::make_unique<zookeeper::Server>(clock, executor, entropy, replica, settings);
   }
 

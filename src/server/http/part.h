@@ -10,13 +10,13 @@
 #include "env/jobs.h"
 #include "os/world.h"
 #include "server/clients/part.h"
+#include "server/http/console_tls.h"
 #include "server/http/monitoring.h"
 #include "server/http/secure_console.h"
 #include "server/http/settings.h"
 #include "server/part.h"
 #include "server/replica/part.h"
 #include "server/tls/part.h"
-#include "server/tls/pem.h"
 
 namespace conclave::server {
 
@@ -41,9 +41,7 @@ class HttpPart final : public Part {
                                                figures_, exported_, page_);
     monitoring_->listen(settings_);
     if (settings_.tls_port == 0) return {};
-    secure_.emplace(world_.loop(), [this] {
-      return HttpTls{certificate_pem(tls_.context()), key_pem(tls_.context()), tls_settings_.versions};
-    });
+    secure_.emplace(world_.loop(), [this] { return console_tls(tls_.context(), tls_settings_); });
     return secure_->listen({settings_.tls_address, static_cast<uint16_t>(settings_.tls_port)}, page_);
   }
 

@@ -1,4 +1,4 @@
-// What the process uses of its machine. Any thread but the loop's: it reads files and directories.
+// What the process uses of its machine. Any thread; it reads only /proc, so it works while a disk hangs.
 #pragma once
 
 #include <cstdint>
@@ -9,13 +9,12 @@
 namespace conclave::server {
 
 struct ProcessUsage {
-  frontend::zookeeper::ProcessFigures files;  // open ones, and the bytes of the data
+  frontend::zookeeper::ProcessFigures files;
   process::Usage usage;
 };
 
 inline ProcessUsage process_usage(const frontend::zookeeper::Settings& settings) {
-  return {.files = settings.process_figures ? settings.process_figures() : frontend::zookeeper::ProcessFigures(),
-          .usage = process::read_usage()};
+  return {.files = settings.open_files(), .usage = process::read_usage()};
 }
 
 }  // namespace conclave::server

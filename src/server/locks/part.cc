@@ -29,8 +29,8 @@ Result<> LocksPart::start() {
   return server_->listen(tls_.lock_service());
 }
 
-void LocksPart::describe(wire::admin::ReplicaStatus* status) const {
-  status->services.refuses_connections |= server_->figures().connections >= settings_.limits.connections_max;
+bool LocksPart::refuses_connections() const {
+  return server_ != nullptr && server_->figures().connections >= settings_.limits.connections_max;
 }
 
 std::vector<PartFigures> LocksPart::figures() const {

@@ -24,7 +24,7 @@ class LocksPart final : public Part {
 
   Result<> start() override;
   void stop() override { server_->stop(); }
-  void describe(wire::admin::ReplicaStatus* status) const override;
+  bool refuses_connections() const override;
   std::vector<PartFigures> figures() const override;
   std::vector<process::Metric> exported_metrics() const override;
 

@@ -22,6 +22,7 @@ class AccountsFile {
   Result<> load();
   // Null before load().
   AccountsPtr accounts() const { return accounts_; }
+  const std::string& problem() const { return files_.problem(); }
 
  private:
   void renew(Result<AccountsPtr> read);

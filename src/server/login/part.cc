@@ -9,6 +9,11 @@ Result<> LoginPart::start() {
   return read_lock_users();
 }
 
+void LoginPart::describe(wire::admin::ReplicaStatus* status) const {
+  if (users_ != nullptr) status->note_unusable_file(users_->problem());
+  if (lock_users_ != nullptr) status->note_unusable_file(lock_users_->problem());
+}
+
 Result<> LoginPart::read_users() {
   if (!settings_.sasl_offered()) return {};
   users_ = std::make_unique<UsersFile>(settings_, replays_, world_.env());

@@ -22,6 +22,7 @@ class LoginPart final : public Part {
       : settings_(settings), replays_(std::move(replays)), world_(world) {}
 
   Result<> start() override;
+  void describe(wire::admin::ReplicaStatus* status) const override;
 
   // Lets clients of a front end log in. REQUIRES: started; *this outlives the front end.
   void offer(frontend::zookeeper::Login* login);

@@ -30,6 +30,7 @@ class UsersFile {
   Result<> load();
   // Empty before load().
   const Logins& logins() const { return logins_; }
+  const std::string& problem() const { return files_.problem(); }
 
  private:
   void renew(Result<Logins> read);

@@ -131,8 +131,10 @@ void MemoryPart::describe(wire::admin::ReplicaStatus* status) const {
                     .overwritten_bytes = keyspace.history_bytes() - keyspace.deleted_bytes(),
                     .has_refused = refusals_->is_recently_full()};
   status->never_fitted = !has_fitted_ && limit != 0 && !fits(state, limit);
-  status->services.refuses_connections |=
-      !world_.loop().memory().may_keep(env::Use::connections, env::ClientBuffers::kConnectionBytes);
+}
+
+bool MemoryPart::refuses_connections() const {
+  return !world_.loop().memory().may_keep(env::Use::connections, env::ClientBuffers::kConnectionBytes);
 }
 
 std::vector<PartFigures> MemoryPart::figures() const {

@@ -27,6 +27,7 @@ class MemoryPart final : public Part {
   Result<> start() override;
   void begin() override { is_witness_ ? give_back() : look(); }
   void describe(wire::admin::ReplicaStatus* status) const override;
+  bool refuses_connections() const override;
   std::vector<PartFigures> figures() const override;
 
  private:

@@ -8,6 +8,7 @@
 #include "base/codec/text.h"
 #include "base/server_number.h"
 #include "commit/names.h"
+#include "health/problems.h"
 #include "health/verdict.h"
 #include "server/page_health/upkeep.h"
 #include "server/past/json_member.h"
@@ -287,7 +288,12 @@ OrderedJson CellPage::cell_json(const Look& look) {
   const replica::Status& status = look.figures.replica;
   const health::Verdict verdict = judge(look.cell, look.figures.status);
   OrderedJson replicas = OrderedJson::array();
-  for (const replica::PeerStatus& peer : status.peers) replicas.push_back(replica_json(look, peer));
+  const std::vector<health::Problem> problems = problems_of(look.cell);
+  for (const replica::PeerStatus& peer : status.peers) {
+    const auto own = std::ranges::find(problems, number_of(peer.id), &health::Problem::replica);
+    replicas.push_back(replica_json(look, peer));
+    replicas.back()["problem"] = own == problems.end() ? OrderedJson() : OrderedJson(summary_of(*own));
+  }
   return {
       {"verdict", {{"ok", verdict.ok}, {"text", verdict.text}, {"more", verdict.more}, {"may_fail", verdict.may_fail}}},
       {"master", look.self.master.empty() ? OrderedJson() : OrderedJson(look.self.master)},

@@ -14,6 +14,7 @@ namespace {
 
 constexpr const char* kStatusQuestion = "status";
 constexpr const char* kWordsQuestion = "words";  // Release 0.2.0 asks and answers this one.
+constexpr Duration kAnswerTimeMax = Duration::seconds(2);
 constexpr Duration kStatusLasts = Duration::seconds(10);
 
 }  // namespace
@@ -27,7 +28,7 @@ nlohmann::ordered_json Findings::tell(std::string_view question) const {
 void Findings::hear(ReplicaId from, const nlohmann::ordered_json& json) {
   const auto text = [&](const char* name) { return member_or(json, name, std::string()); };
   if (auto status = wire::admin::decode_status(text(kStatusQuestion))) {
-    heard_[from] = {*std::move(status), clock_.now()};
+    heard_[from] = {*std::move(status), clock_.now(), clock_.wall_ms()};
   } else if (!text("mntr").empty()) {
     heard_[from] = {health::read_report({}, {.mntr = text("mntr"), .cell = text("cell")}).status, clock_.now()};
   }
@@ -49,14 +50,17 @@ health::CellReport Findings::look(const wire::admin::ReplicaStatus& own) {
     const env::Address address{member.client.host.empty() ? member.peer.host : member.client.host,
                                member.client.port == 0 ? member.peer.port : member.client.port};
     if (member.id == own.id) {
-      cell.replicas.push_back({.address = address, .status = own});
+      cell.replicas.push_back({.address = address, .status = own, .clock = {{0, 0}}});
     } else if (member.link != wire::admin::Link::up) {
       cell.replicas.push_back(
           {address, health::Reach::unreachable, "not reachable: it has no connection to this replica"});
     } else {
       told_.ask(id, (peers_.features(id) & env::kSendsVitals) != 0 ? kStatusQuestion : kWordsQuestion,
                 [this](ReplicaId from, const nlohmann::ordered_json& json) { hear(from, json); });
-      if (heard_.contains(id)) cell.replicas.push_back({.address = address, .status = heard_.at(id).status});
+      if (!heard_.contains(id)) continue;
+      const Heard& heard = heard_.at(id);
+      cell.replicas.push_back({.address = address, .status = heard.status});
+      cell.replicas.back().compare_clocks(heard.at_ms - kAnswerTimeMax.ms(), heard.at_ms);
     }
   }
   cell.master_elsewhere = own.master && cell.leaders().empty();

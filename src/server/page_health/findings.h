@@ -36,6 +36,7 @@ class Findings {
   struct Heard {
     wire::admin::ReplicaStatus status;
     Instant at;
+    int64_t at_ms = 0;  // the same moment on the wall clock
   };
 
   void hear(ReplicaId from, const nlohmann::ordered_json& json);

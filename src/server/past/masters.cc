@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/server_number.h"
+#include "health/report.h"
 
 namespace conclave::server {
 
@@ -19,7 +20,8 @@ MasterChange* MasterChanges::on_role(const replica::RoleReport& report, Instant 
              .since_ms = now_ms - std::max(report.silence, Duration{0}).ms(),
              .reason = std::string(report.reason),
              .silence = report.silence,
-             .handed_over = told};
+             .handed_over = told,
+             .master_ailment = report.master_ailment};
     return nullptr;
   }
   if (report.ballot == ballot_) {  // the same one is heard again
@@ -83,6 +85,10 @@ std::string MasterChanges::why(ReplicaId to) const {
       return fmt::format(
           "Replica {} received no heartbeat from the master, replica {}, for {} ms and was elected the new master.",
           next, from, loss_->silence.ms());
+    }
+    if (loss_ && loss_->handed_over && loss_->master_ailment != wire::admin::Ailment::none) {
+      return fmt::format("Replica {0} transferred leadership to replica {1}, because replica {0} {2}.", from, next,
+                         health::failure_text(loss_->master_ailment));
     }
     if (loss_ && loss_->handed_over) {
       return fmt::format(

@@ -59,6 +59,7 @@ class MasterChanges {
     std::string reason;
     Duration silence{-1};
     bool handed_over = false;  // by a master that lives
+    wire::admin::Ailment master_ailment = wire::admin::Ailment::none;
   };
 
   std::string why(ReplicaId to) const;

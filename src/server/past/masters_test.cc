@@ -61,6 +61,14 @@ TEST_F(Masters, OneThatIsToldToStandWasHandedTheLead) {
             "Replica 1 transferred leadership to replica 2, for example because the old master was shutting down.");
 }
 
+TEST_F(Masters, AHandOverNamesTheFailureOfTheOldMaster) {
+  follows_1();
+  masters.on_role({.role = "candidate", .master_ailment = wire::admin::Ailment::disk_stalled}, now, 0);
+  role(2, "master", 2, 6, "serves");
+  EXPECT_EQ(masters.changes().rows().back().why,
+            "Replica 1 transferred leadership to replica 2, because replica 1 has a stalled disk.");
+}
+
 TEST_F(Masters, AFollowerKnowsLittleAndTheFormerMasterAPart) {
   follows_1();
   role(100, "follower", 3, 7, "heard from a master");

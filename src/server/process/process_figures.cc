@@ -16,17 +16,6 @@ namespace conclave::server {
 
 namespace fs = std::filesystem;
 
-uint64_t directory_bytes(const std::string& directory) {
-  uint64_t bytes = 0;
-  std::error_code error;
-  for (fs::directory_iterator at(directory, error), end; !error && at != end; at.increment(error)) {
-    std::error_code gone;  // the file may be removed meanwhile
-    const uint64_t size = at->is_regular_file(gone) ? at->file_size(gone) : 0;
-    if (!gone) bytes += size;
-  }
-  return bytes;
-}
-
 std::vector<std::string> environment_lines() {
   constexpr std::string_view kNone = "<NA>";  // as ZooKeeper writes what a machine does not have
   utsname name{};

@@ -26,6 +26,7 @@ class TenantsPart final : public Part {
               std::shared_ptr<const WriteRefusals> refusals);
 
   Result<> start() override;
+  void describe(wire::admin::ReplicaStatus* status) const override { status->note_unusable_file(file_.problem()); }
   // For /metrics; it may be null.
   std::shared_ptr<const std::string> metrics_text() { return metrics_ ? metrics_->text() : nullptr; }
 

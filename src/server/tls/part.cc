@@ -26,7 +26,9 @@ Result<> TlsPart::start() {
 }
 
 void TlsPart::describe(wire::admin::ReplicaStatus* status) const {
-  if (certificates_ != nullptr) status->client_tls = expiry_of(certificates_->context());
+  if (certificates_ == nullptr) return;
+  status->client_tls = expiry_of(certificates_->context());
+  status->note_unusable_file(certificates_->problem());
 }
 
 std::vector<PartFigures> TlsPart::figures() const {
@@ -59,7 +61,10 @@ Result<> PeerTlsPart::start() {
 }
 
 void PeerTlsPart::describe(wire::admin::ReplicaStatus* status) const {
-  if (tls_ != nullptr) status->peer_tls = expiry_of(tls_->context());
+  if (tls_ == nullptr) return;
+  status->peer_tls = expiry_of(tls_->context());
+  status->note_unusable_file(tls_->problem());
+  if (settings_.connect) status->peer_trust = tls_->trust();
 }
 
 std::vector<PartFigures> PeerTlsPart::figures() const {

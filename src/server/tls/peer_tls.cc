@@ -1,5 +1,6 @@
 #include "server/tls/peer_tls.h"
 
+#include <algorithm>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <span>
@@ -9,6 +10,7 @@
 #include "security/tls/stream.h"
 #include "server/tls/certificates.h"
 #include "server/tls/client_view.h"
+#include "server/tls/peer_trust.h"
 
 namespace conclave::server {
 namespace {
@@ -86,9 +88,11 @@ PeerTls::PeerTls(const PeerTlsSettings& settings, const TlsSettings& files, Peer
 Result<> PeerTls::load() {
   auto context = files_.read();
   if (!context) return fail(context.error().kind, "TLS between replicas: " + context.error().message);
-  take(*std::move(context), "loaded the certificate for connections between replicas");
+  newest_ = *std::move(context);
+  take(newest_, "loaded the certificate for connections between replicas");
+  review();
   files_.watch([this](std::optional<Result<Context>> read) {
-    if (read) renew(*std::move(read));
+    read ? renew(*std::move(read)) : review();
     expiry_.look(*context_, world_.clock.wall_ms() / 1'000);
   });
   return {};
@@ -130,11 +134,33 @@ void PeerTls::take(Context context, std::string_view what) {
 }
 
 void PeerTls::renew(Result<Context> read) {
-  if (read)
-    return take(*std::move(read),
-                "the certificate files have changed: new connections between replicas use the new certificates");
+  if (read) newest_ = *read;
+  review();
+  if (read && newest_ == context_) return;
   log::error("tls", "cannot load the new certificate files for connections between replicas; keeping the old ones",
-             {{"reason", read.error().message}});
+             {{"reason", !read                    ? read.error().message
+                         : trust_.refusal.empty() ? "the certificate was not issued by a trusted CA"
+                                                  : trust_.refusal}});
+}
+
+// A certificate that works is not replaced with one that would be refused. Either can change with time.
+void PeerTls::review() {
+  const auto is_good = [](const wire::admin::PeerTrust& trust) {
+    return trust.refusal.empty() && !trust.has_unknown_issuer;
+  };
+  trust_ = trust_of(*newest_);
+  if (newest_ == context_ || (!is_good(trust_) && is_good(trust_of(*context_)))) return;
+  take(newest_, "the certificate files have changed: new connections between replicas use the new certificates");
+}
+
+wire::admin::PeerTrust PeerTls::trust_of(const tls::Context& context) const {
+  wire::admin::PeerTrust trust = peer_trust_of(context, world_.clock.wall_ms() / 1'000);
+  // The others know a replica that lists itself under a wildcard address by another name.
+  const bool knows_own_name = std::ranges::none_of(
+      hosts_.own, [](const std::string& host) { return host.empty() || host == "0.0.0.0" || host == "::"; });
+  if (trust.refusal.empty() && knows_own_name && !is_good_for(hosts_.own, settings_, context))
+    trust.refusal = kNotForUs;
+  return trust;
 }
 
 }  // namespace conclave::server

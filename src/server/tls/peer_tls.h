@@ -16,6 +16,7 @@
 #include "security/tls/replica_check.h"
 #include "security/tls/turnstile.h"
 #include "server/tls/settings.h"
+#include "wire/admin/status.h"
 
 namespace conclave::server {
 
@@ -35,6 +36,9 @@ class PeerTls final : public os::PeerGuard {
   Result<> load();
   // REQUIRES: load() has succeeded.
   const tls::Context& context() const { return *context_; }
+  // These two describe the files, which a restart would use. The previous certificate may still be in effect.
+  const wire::admin::PeerTrust& trust() const { return trust_; }
+  const std::string& problem() const { return files_.problem(); }
 
   std::unique_ptr<env::Stream> accepted(std::unique_ptr<env::Stream> stream, std::vector<std::string> hosts,
                                         Refused refused) override;
@@ -46,6 +50,8 @@ class PeerTls final : public os::PeerGuard {
 
   void take(Context context, std::string_view what);
   void renew(Result<Context> read);
+  void review();
+  wire::admin::PeerTrust trust_of(const tls::Context& context) const;
 
   const PeerTlsSettings settings_;
   const PeerHosts hosts_;
@@ -53,6 +59,8 @@ class PeerTls final : public os::PeerGuard {
   std::shared_ptr<tls::ReplicaCheck> check_;
   std::shared_ptr<tls::Turnstile> turnstile_;
   Context context_;
+  Context newest_;  // from the files
+  wire::admin::PeerTrust trust_;
   process::Expiry expiry_{"replicas"};
   process::WatchedFiles<Context> files_;
 };

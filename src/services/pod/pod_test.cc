@@ -26,7 +26,7 @@ Pod pod(int64_t ordinal, int64_t voters = 0) {
 
 // Of a pod that is in step, in a cell of voters that are all up.
 PodView view(int64_t members, int64_t replicas) {
-  PodView seen{.replicas = replicas, .members = {}, .other_voters_up = members - 1};
+  PodView seen{.replicas = replicas, .members = {}, .why_needed = members > 2 ? "" : "no quorum"};
   for (int64_t ordinal = 0; ordinal < members; ++ordinal) seen.members.servers.push_back(pod(0).member(ordinal));
   seen.serves = seen.knows_members = seen.in_step = true;
   return seen;
@@ -96,7 +96,7 @@ TEST(PodSteps, NoMemberChangesWithoutASize) {
     PodView seen = view(3, 3);
     seen.replicas = replicas;
     seen.leads = true;
-    seen.other_voters_up = 0;
+    seen.why_needed = "no quorum";
     EXPECT_EQ(step_of(pod(2), seen), "ready");
     EXPECT_EQ(step_of(pod(3), seen), "wait");
     EXPECT_EQ(reason_to_stay(pod(2), seen), "");
@@ -108,14 +108,13 @@ TEST(PodSteps, APodStaysWhileTheCellNeedsIt) {
   EXPECT_THAT(reason_to_stay(pod(2), view(3, 1)), HasSubstr("not been removed from the cell"));
   EXPECT_EQ(reason_to_stay(pod(2), view(1, 1)), "");
   EXPECT_EQ(reason_to_stay(pod(1), view(2, 2)), "") << "two never have a vote to spare";
-  EXPECT_THAT(reason_to_stay(pod(1), view(2, 3)), HasSubstr("cost the cell its quorum"))
-      << "the third one is on its way";
+  EXPECT_THAT(reason_to_stay(pod(1), view(2, 3)), HasSubstr("no quorum")) << "the third one is on its way";
   PodView seen = view(3, 3);
   seen.changing = true;
   EXPECT_THAT(reason_to_stay(pod(2), seen), HasSubstr("membership change is in progress"));
   seen.changing = false;
-  seen.other_voters_up = 1;
-  EXPECT_THAT(reason_to_stay(pod(2), seen), HasSubstr("cost the cell its quorum"));
+  seen.why_needed = "no quorum";
+  EXPECT_THAT(reason_to_stay(pod(2), seen), HasSubstr("no quorum"));
   seen.lost_disk = true;
   EXPECT_EQ(reason_to_stay(pod(2), seen), "");
 }

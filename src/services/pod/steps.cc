@@ -117,8 +117,7 @@ std::string reason_to_stay(const Pod& pod, const PodView& view) {
   // A cell of three has two voters while one is being replaced.
   const int64_t voters_to_be = pod.voters == 0 ? *view.replicas : std::min(pod.voters, *view.replicas);
   const bool could_be_spared = std::max(voters, voters_to_be) > 2;
-  return could_be_spared && view.other_voters_up <= voters / 2 ? "stopping this pod would cost the cell its quorum"
-                                                               : "";
+  return could_be_spared ? view.why_needed : "";
 }
 
 }  // namespace conclave::cli

@@ -26,8 +26,8 @@ namespace conclave::cli {
 struct PodView {
   std::optional<int64_t> replicas;  // that the StatefulSet is to have; nothing: not known
   MemberConfig members;
-  int64_t other_voters_up = 0;
-  bool changing = false;  // a change of the members is under way, which needs two majorities
+  std::string why_needed = {};  // as health::why_needed
+  bool changing = false;        // a change of the members is under way, which needs two majorities
   // The pod's own server:
   bool serves = false;
   bool leads = false;

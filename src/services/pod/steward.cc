@@ -98,7 +98,7 @@ Result<Steward::Sight> Steward::look(std::optional<int64_t> replicas) {
   way.servers = {master.address};
   return Sight{.view = {.replicas = replicas,
                         .members = *std::move(members),
-                        .other_voters_up = voters_left_without(*cell, pod.id()),
+                        .why_needed = health::why_needed(*cell, pod.id()),
                         .changing = master.status.change.state == wire::admin::Change::running,
                         .serves = own.serves(),
                         .leads = own.leads(),

@@ -68,6 +68,7 @@ int run(SimArguments& arguments, CommandLine& command) {
                     : arguments.profile == "archives"     ? sim::Profile::archives
                     : arguments.profile == "repair"       ? sim::Profile::repair
                     : arguments.profile == "links"        ? sim::Profile::links
+                    : arguments.profile == "readiness"    ? sim::Profile::readiness
                     : arguments.profile == "health"       ? sim::Profile::health
                     : arguments.profile == "busy"         ? sim::Profile::busy
                     : arguments.profile == "disasters"    ? sim::Profile::disasters
@@ -130,10 +131,10 @@ void declare_sim(CommandLine* command) {
                    "groups), mirrors, spread (several cells as one namespace), rollouts, digests (corrupted replica "
                    "state), keys (the etcd v3 API), bulk (a large keyspace), "
                    "archives (log archiving and restore), repair (automatic repair), "
-                   "health (faults that never heal)")
+                   "health (faults that never heal), readiness (automation acts on the health checks)")
       ->choices({"swarm",    "locks",  "proxies", "members",  "meetings", "busy",   "disasters", "transactions",
                  "standard", "gossip", "flows",   "groups",   "mirrors",  "spread", "rollouts",  "tenants",
-                 "digests",  "keys",   "bulk",    "archives", "repair",   "health", "links"})
+                 "digests",  "keys",   "bulk",    "archives", "repair",   "health", "links",     "readiness"})
       ->show_default();
   command->add_option("--engine", arguments->engine, "engine, if the profile takes one; --replay uses the plan's")
       ->choices(consensus::engine_names())

@@ -201,7 +201,7 @@ replica::Options Cell::options_of(ReplicaId id) const {
   options.transactions_per_entry_max = static_cast<size_t>(plan_.transactions_per_entry_max);
   options.finalizes_new_cell =
       plan_.transactions_per_entry_max > 1 || plan_.lease_checkpoints > Duration{0} || plan_.repair_after > Duration{0};
-  if (!plan_.health_checks) options.disk_check_interval = Duration{0};
+  if (!plan_.health_checks && !plan_.readiness_checks) options.disk_check_interval = Duration{0};
   options.digests.patience = Duration::seconds(10);
   options.digests.heals_window = Duration::seconds(20);
   for (const ReplicaId member : ids_) {

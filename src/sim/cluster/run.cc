@@ -15,6 +15,7 @@
 #include "sim/cluster/links/catch_up_checks.h"
 #include "sim/cluster/lock_waits.h"
 #include "sim/cluster/repair/health_checks.h"
+#include "sim/cluster/repair/readiness_checks.h"
 #include "sim/cluster/repair/supervisor.h"
 #include "sim/cluster/resource_checks.h"
 #include "sim/cluster/transactions/transaction_run.h"
@@ -57,6 +58,7 @@ class Run {
           cell_.lock_crowd().maybe_strike();
           delays_.observe();
           health_.observe();
+          readiness_.observe();
           catch_ups_.observe();
           return false;
         },
@@ -315,6 +317,7 @@ class Run {
       if (cell_.client_host(number).running()) cell_.client(number).note_contact();
     }
     cell_.log().leave_out(cell_.lock_crowd().strangers());
+    cell_.log().leave_out(readiness_.sessions());
     const check::History history = cell_.recorder().with(cell_.log(), healthy_);
     if (options_.on_history) options_.on_history(history);
     result.violations = findings_.list();
@@ -349,6 +352,7 @@ class Run {
   Nemesis nemesis_;
   DelayChecks delays_;
   HealthChecks health_{cell_, nemesis_};
+  ReadinessChecks readiness_{cell_};
   CatchUpChecks catch_ups_{cell_};
   ResourceChecks resources_;
   LockWaits lock_waits_;

@@ -29,10 +29,11 @@ struct RunResult {
 };
 
 // By what name the checkers sign what they find.
-inline constexpr std::array kCheckers = {
-    "engine", "log",      "state",     "atlas", "model",  "durable", "linear",   "linearizable", "sessions",
-    "expiry", "watches",  "resources", "files", "locks",  "calls",   "delays",   "disaster",     "transfers",
-    "keys",   "liveness", "identity",  "turns", "memory", "repair",  "progress", "diagnosis",    "links"};
+inline constexpr std::array kCheckers = {"engine",   "log",          "state",    "atlas",    "model",    "durable",
+                                         "linear",   "linearizable", "sessions", "expiry",   "watches",  "resources",
+                                         "files",    "locks",        "calls",    "delays",   "disaster", "transfers",
+                                         "keys",     "liveness",     "identity", "turns",    "memory",   "repair",
+                                         "progress", "diagnosis",    "links",    "readiness"};
 
 class CellObserver;
 

@@ -40,10 +40,25 @@ struct PoolWork : PoolFigures {
 struct Job : PoolFigures {
   Batch batch;
   std::vector<Task> done;
+  std::function<Result<>()> other_write;  // It runs before the batch is written.
+  Batch::Place place;
   JournalDisk::Write write;
   bool writes = false;
-  bool lacks_space = false;
+  bool has_used_place = false;  // A write to it was attempted.
   Result<Duration> result = Duration{0};
+
+  Result<Duration> run(JournalDisk& disk) {
+    if (other_write) {
+      if (auto written = disk.run(other_write); !written) return std::unexpected(written.error());
+      other_write = nullptr;
+    }
+    if (!writes) return Duration{0};
+    if (auto reserved = write.new_segment ? disk.reserve(write.segment_bytes) : Result<>(); !reserved) {
+      return std::unexpected(reserved.error());
+    }
+    has_used_place = true;
+    return disk.write(write);
+  }
 };
 
 class JournalImpl final : public Journal {
@@ -71,6 +86,20 @@ class JournalImpl final : public Journal {
     if (!in_flight_) start_next();
   }
 
+  void write_in_order(std::function<Result<>()> write, Task done) override {
+    if (failure_) return;
+    Job& job = *waiting_.emplace_back(take_idle());
+    job.other_write = std::move(write);
+    job.done.push_back(std::move(done));
+    if (!in_flight_) start_next();
+  }
+
+  void begin_new_segment() override {
+    if (is_rolling_) return;
+    needs_new_segment_ = true;
+    append({}, [] {});
+  }
+
   void release(Index index) override {
     if (failure_) return;
     released_ = std::max(released_, index);
@@ -87,14 +116,18 @@ class JournalImpl final : public Journal {
     if (failure_) return;
     segment_bytes_ = segment_size(std::min(options_.segment_bytes, budget.segment_bytes_max));
     bytes_max_ = budget.bytes_max;
+    quota_ = budget.quota;
+    recycle_next();
     if (budget.is_tight && spare_bytes_ > 2 * segment_bytes_ && !std::exchange(is_shrinking_, true)) {
       change_pool([bytes = segment_bytes_](JournalDisk& disk) { return disk.shrink_spares(bytes); },
-                  [](JournalImpl& journal) { journal.is_shrinking_ = false; });
+                  [](JournalImpl& journal, bool /*is_done*/) { journal.is_shrinking_ = false; });
     }
     if (blocked_ == nullptr) return;
     JournalDisk::Write& write = blocked_->write;
-    write.segment_bytes = segment_size(segment_bytes_, write.batch.size());
-    position_.segments.back().size = write.new_segment->segment_bytes = write.segment_bytes;
+    if (write.new_segment) {
+      write.segment_bytes = segment_size(segment_bytes_, write.batch.size());
+      position_.segments.back().size = write.new_segment->segment_bytes = write.segment_bytes;
+    }
     is_held_ = is_held_ && !budget.admits_held_batch && exceeds_budget();
     if (!is_held_) submit(std::exchange(blocked_, nullptr));
   }
@@ -126,8 +159,9 @@ class JournalImpl final : public Journal {
                      .bytes_appended = bytes_appended_,
                      .syncs = syncs_done_,
                      .is_writing = in_flight_,
-                     .lacks_space = lacks_space_,
-                     .is_held = is_held_};
+                     .obstacle = obstacle_,
+                     .is_held = is_held_,
+                     .space_errors = space_errors_};
     for (const auto* segments : {&position_.segments, &to_recycle_}) {
       for (const LiveSegment& segment : *segments) out.bytes_on_disk += segment.size;
     }
@@ -147,8 +181,9 @@ class JournalImpl final : public Journal {
     if (recycling_ || to_recycle_.empty() || failure_) return;
     recycling_ = true;
     change_pool([number = to_recycle_.front().number](JournalDisk& disk) { return disk.recycle(number); },
-                [](JournalImpl& journal) {
+                [](JournalImpl& journal, bool is_done) {
                   journal.recycling_ = false;
+                  if (!is_done) return;  // adapt() tries again.
                   journal.to_recycle_.pop_front();
                   journal.recycle_next();
                 });
@@ -166,8 +201,7 @@ class JournalImpl final : public Journal {
           if (!*self) return;
           JournalImpl& journal = **self;
           journal.note(*done);
-          if (!done->result) return journal.stop(done->result.error());
-          then(journal);
+          if (done->result || journal.survives(done->result.error())) then(journal, done->result.has_value());
         });
   }
 
@@ -200,7 +234,9 @@ class JournalImpl final : public Journal {
     in_flight_ = true;
     auto job = std::move(waiting_.front());
     waiting_.pop_front();
-    job->writes = !job->batch.empty();
+    job->writes = !job->batch.empty() || needs_new_segment_;
+    job->has_used_place = false;
+    job->write = {};
     if (job->writes) place(*job);
     is_held_ = is_rolling_ && exceeds_budget();
     if (!is_held_) return submit(job);
@@ -213,11 +249,13 @@ class JournalImpl final : public Journal {
     return bytes > bytes_max_;
   }
 
+  uint64_t quota_left() const { return quota_ - std::min(quota_, usage().bytes_on_disk); }
+
   void submit(const std::shared_ptr<Job>& job) {
     worker_.submit(
-        [disk = disk_, job, may_wait = is_rolling_ && options_.waits_for_space] {
-          job->lacks_space = may_wait && !disk->reserve(job->write.segment_bytes);
-          if (job->writes && !job->lacks_space) job->result = disk->write(job->write);
+        [disk = disk_, job, free = is_rolling_ ? quota_left() : quota_] {
+          disk->pool().limit_free_bytes(free);
+          job->result = job->run(*disk);
           job->note(*disk);
         },
         [self = self_, job] {
@@ -227,58 +265,85 @@ class JournalImpl final : public Journal {
 
   // Gives the batch its place, in the current segment or at the start of a new one, and seals it.
   void place(Job& job) {
-    Batch& batch = job.batch;
-    const uint64_t bytes = batch.sectors() * kSectorBytes;
-    const bool fits = position_.offset + bytes <= position_.segments.back().size;
-    job.write = {};
-    if (!fits || faults_.fires("journal.roll.early")) {
-      const uint64_t number = position_.segments.back().number + 1;
-      const uint64_t size = segment_size(segment_bytes_, bytes);
-      is_rolling_ = true;
-      job.write.new_segment = SegmentHeader{.cell = options_.cell,
-                                            .replica = options_.replica,
-                                            .engine = options_.engine,
-                                            .number = number,
-                                            .previous = position_.segments.back().number,
-                                            .first_sequence = position_.next_sequence,
-                                            .segment_bytes = size,
-                                            .last_before = position_.last()};
-      job.write.segment_bytes = size;
-      position_.segments.push_back(
-          {.number = number, .size = size, .last = {}, .first_sequence = position_.next_sequence});
-      position_.offset = kSegmentHeaderBytes;
-    }
-    LiveSegment& segment = position_.segments.back();
+    const Batch& batch = job.batch;
     if (batch.hard_state()) position_.hard_state = *batch.hard_state();
-    batch.seal({.segment = segment.number,
-                .sequence = position_.next_sequence++,
-                .start = position_.offset,
-                .hard_state = position_.hard_state,
-                .recent_batches = position_.recent.count(),
-                .recent = position_.recent.touched()});
+    job.place = {.sequence = position_.next_sequence++,
+                 .hard_state = position_.hard_state,
+                 .recent_batches = position_.recent.count(),
+                 .recent = position_.recent.touched()};
     position_.recent.push(batch.touched());
-    segment.last = std::max(segment.last, batch.touched().last);
-    job.write.offset = position_.offset;
-    job.write.batch = batch.bytes();
-    position_.offset += bytes;
+    const bool fits = position_.offset + batch.sectors() * kSectorBytes <= position_.segments.back().size;
+    if (!fits || needs_new_segment_ || faults_.fires("journal.roll.early")) {
+      add_segment(job, position_.segments.back().number + 1);
+    }
+    seal(job);
+  }
+
+  // The failed write may have reached the disk, in whole or in part. A segment with the same first sequence number
+  // supersedes it.
+  void place_again(Job& job) {
+    CONCLAVE_PROBE("journal.batch-moved");
+    const uint64_t number = position_.segments.back().number + 1;
+    if (is_rolling_) position_.segments.pop_back();
+    job.batch.unseal();
+    add_segment(job, number);
+    seal(job);
+  }
+
+  void add_segment(Job& job, uint64_t number) {
+    const uint64_t size = segment_size(segment_bytes_, job.batch.sectors() * kSectorBytes);
+    is_rolling_ = true;
+    needs_new_segment_ = false;
+    job.write.new_segment = SegmentHeader{.cell = options_.cell,
+                                          .replica = options_.replica,
+                                          .engine = options_.engine,
+                                          .number = number,
+                                          .previous = position_.segments.back().number,
+                                          .first_sequence = job.place.sequence,
+                                          .segment_bytes = size,
+                                          .last_before = position_.last()};
+    job.write.segment_bytes = size;
+    position_.segments.push_back({.number = number, .size = size, .last = {}, .first_sequence = job.place.sequence});
+    position_.offset = kSegmentHeaderBytes;
+  }
+
+  void seal(Job& job) {
+    LiveSegment& segment = position_.segments.back();
+    job.place.segment = segment.number;
+    job.write.offset = job.place.start = position_.offset;
+    job.batch.seal(job.place);
+    job.write.batch = job.batch.bytes();
+    segment.last = std::max(segment.last, job.batch.touched().last);
+    position_.offset += job.write.batch.size();
+  }
+
+  // Stops the journal and returns false, unless the error is temporary.
+  bool survives(const Error& error) {
+    if (error.kind == ErrorKind::no_space) ++space_errors_;
+    const bool is_temporary = options_.waits_for_space && JournalDisk::is_shortage(error);
+    if (!is_temporary) stop(error);
+    return is_temporary;
   }
 
   void finish(const std::shared_ptr<Job>& job) {
     if (failure_) return;
-    if (!job->result) return stop(job->result.error());
     note(*job);
-    lacks_space_ = job->lacks_space;
-    if (lacks_space_) {
+    if (!job->result) {
+      if (!survives(job->result.error())) return;
       CONCLAVE_PROBE("journal.waits-for-space");
+      if (!obstacle_) log::warning("journal", "cannot write; retrying", {{"reason", job->result.error().message}});
+      obstacle_ = job->result.error();
+      if (std::exchange(job->has_used_place, false)) place_again(*job);
       blocked_ = job;
       return;
     }
+    obstacle_.reset();
     in_flight_ = is_rolling_ = false;
     durable_end_ = position_.next_sequence;
     if (job->write.new_segment) {
       release(released_);  // the one before was in use when it was asked for
       change_pool([in_use = position_.segments.size()](JournalDisk& disk) { return disk.remove_surplus(in_use); },
-                  [](JournalImpl&) {});
+                  [](JournalImpl&, bool /*is_done*/) {});
     }
     if (job->writes) {
       ++syncs_done_;
@@ -309,7 +374,8 @@ class JournalImpl final : public Journal {
     preparing_ = true;
     auto done = std::make_shared<PoolWork<bool>>();
     worker_.submit(
-        [disk = disk_, done, bytes = segment_bytes_] {
+        [disk = disk_, done, bytes = segment_bytes_, free = quota_left()] {
+          disk->pool().limit_free_bytes(free);
           done->result = disk->prepare_step(bytes);
           done->note(*disk);
         },
@@ -321,6 +387,7 @@ class JournalImpl final : public Journal {
           if (j.failure_) return;
           if (done->result) return j.prepare_spare();
           // Not a failure yet: no record was at stake, and old segments may become free in time.
+          if (done->result.error().kind == ErrorKind::no_space) ++j.space_errors_;
           j.prepare_failed_for_ = j.position_.segments.back().number;
           CONCLAVE_PROBE("journal.no-spare-segment");
           log::warning("journal", "cannot prepare the next segment file: " + done->result.error().message);
@@ -353,10 +420,13 @@ class JournalImpl final : public Journal {
   std::deque<std::shared_ptr<Job>> waiting_;
   std::vector<std::shared_ptr<Job>> idle_;  // empty ones, kept for their memory: one fills while another is written
   bool in_flight_ = false;
-  bool is_rolling_ = false;       // The batch in flight begins a new segment.
-  bool lacks_space_ = false;      // Its last attempt found no space for that segment.
-  bool is_held_ = false;          // That segment would exceed the budget.
-  std::shared_ptr<Job> blocked_;  // This is that batch, between two attempts.
+  bool is_rolling_ = false;        // The batch in flight begins a new segment.
+  bool is_held_ = false;           // That segment would exceed the budget.
+  std::optional<Error> obstacle_;  // The last attempt to write the batch in flight has failed.
+  std::shared_ptr<Job> blocked_;   // This is that batch, between two attempts.
+  bool needs_new_segment_ = false;
+  uint64_t space_errors_ = 0;
+  uint64_t quota_ = INT64_MAX;
   bool is_shrinking_ = false;
   uint64_t segment_bytes_ = options_.segment_bytes;
   uint64_t bytes_max_ = UINT64_MAX;
@@ -391,7 +461,8 @@ Result<Journal::Opened> Journal::open(env::Files& files, env::Worker& worker, co
   if (recovered->segments.empty()) {
     if (auto ok = disk->pool().discard_spares(); !ok) return std::unexpected(ok.error());
   }
-  auto position = begin_segment(*disk, *recovered, options);
+  if (options.waits_for_space) disk->tolerate_shortages();
+  auto position = begin_segment(files, *disk, *recovered, options);
   if (!position) return std::unexpected(position.error());
   if (options.waits_for_space) disk->pool().leave_space_to_reopen();
 

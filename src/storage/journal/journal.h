@@ -2,14 +2,15 @@
 // files; group commit; the last record of an index wins, so that a Paxos slot can be accepted again under a higher
 // ballot. docs/internals/formats/journal.md describes every byte.
 //
-// Used from the loop thread; blocking work runs on the given worker. Nothing is retried: after the first failed write
-// or sync the journal reports `on_failure` once and ignores everything afterwards (B36). Only the allocation of a
-// segment may be repeated, because no record has been written at that point.
+// Used from the loop thread; blocking work runs on the given worker. A failed write or sync is never repeated (B36).
+// The journal reports `on_failure` once and ignores everything afterwards. If only space or file descriptors are
+// lacking, it may instead wait, and then write the batch to a new segment, as a restart would.
 #pragma once
 
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -37,8 +38,8 @@ struct JournalOptions {
   size_t spare_segments_max = 2;
   Duration slow_sync = Duration::millis(1000);      // a sync slower than this is logged
   std::function<void(Duration)> on_sync = nullptr;  // is called with the duration of each sync
-  // If the disk has no space for a segment, appends wait for adapt() instead of failing. The journal then also leaves
-  // the space that it needs to be opened again.
+  // If space or file descriptors run out, appends wait for adapt() instead of failing. The journal then also leaves the
+  // space that it needs to be opened again.
   bool waits_for_space = false;
 };
 
@@ -49,8 +50,11 @@ struct JournalUsage {
   uint64_t bytes_appended = 0;
   uint64_t syncs = 0;
   bool is_writing = false;
-  bool lacks_space = false;  // The next batch waits for a segment.
-  bool is_held = false;      // The next batch waits because of JournalBudget::bytes_max.
+  std::optional<Error> obstacle = {};  // The next batch waits because of this error.
+  bool is_held = false;                // The next batch waits because of JournalBudget::bytes_max.
+  uint64_t space_errors = 0;           // since the start
+
+  bool lacks_space() const { return obstacle && obstacle->kind == ErrorKind::no_space; }
 };
 
 struct JournalBudget {
@@ -58,6 +62,7 @@ struct JournalBudget {
   uint64_t bytes_max = UINT64_MAX;  // of the segments in use. A batch that would exceed it waits for release().
   bool admits_held_batch = false;   // Nothing more can be released, so that one batch may exceed the limit.
   bool is_tight = false;            // Surplus spare segments are removed.
+  uint64_t quota = INT64_MAX;       // The disk counts as full when all segments together take this much.
 };
 
 struct JournalFigures {
@@ -110,6 +115,13 @@ class Journal {
   // Queues `persist` (hard state, truncation, entries, in that order) and calls `done` on the loop when it and all
   // earlier ones are durable. Everything queued while a sync is under way shares the next one.
   virtual void append(const consensus::Persist& persist, Task done) = 0;
+
+  // Runs `write` on the worker, after all earlier appends and before all later ones. It replaces a small file as a
+  // whole, so it is repeated after a temporary error. Any other error is a failure of the journal.
+  virtual void write_in_order(std::function<Result<>()> write, Task done) = 0;
+
+  // Continues in a new segment, because the file of the current one is lost.
+  virtual void begin_new_segment() = 0;
 
   // Everything at or below `index` is in a durable snapshot: whole segments below are recycled. The hard state
   // survives.

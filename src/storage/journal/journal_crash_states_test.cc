@@ -24,6 +24,23 @@ TEST_P(JournalCrashStates, AreAllRecovered) {
 INSTANTIATE_TEST_SUITE_P(Scripts, JournalCrashStates, ::testing::ValuesIn(kJournalScripts),
                          [](const auto& p) { return std::string(p.param.name); });
 
+// A batch whose write found no space is written again in a new segment.
+TEST(JournalCrashStatesWithoutSpace, AreAllRecovered) {
+  for (uint64_t operation = 1; operation <= 29; ++operation) {
+    JournalRun run([operation](JournalRun& script) {
+      script.lack_space_at(operation);
+      for (uint64_t i = 1; i <= 8; ++i) {
+        script.append_and_wait({.hard_state = promise(i), .entries = {entry(i, 1, noise(i, 3000))}});
+        if (i == 6) script.release(Index(5));
+      }
+    });
+    const CrashReport report = explore_crashes(run, "journal", {.combinations_max = 8, .recovery_cut_one_in = 0});
+    for (const std::string& violation : report.violations) ADD_FAILURE() << operation << ": " << violation;
+    EXPECT_TRUE(run.finished() && run.journal().files->failed()) << operation;
+    EXPECT_EQ(run.journal().acknowledged.size(), 8U) << operation;
+  }
+}
+
 // Tests of the test: a journal that leaves out one kind of call is caught, unless the call is for speed only.
 struct JournalMistake : Mistake {
   const char* caught_as;  // empty: it does no harm

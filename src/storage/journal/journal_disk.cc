@@ -2,11 +2,33 @@
 
 #include <utility>
 
+#include "base/assert.h"
 #include "base/plant.h"
 
 namespace conclave::storage {
 
+Result<Duration> JournalDisk::write(const Write& write) {
+  auto took = unless_failed([&] { return write_and_sync(write); });
+  if (took) return took;
+  file_.reset();
+  if (write.new_segment && is_shortage(took.error())) {
+    abandoned_ = pool_.path_of(write.new_segment->number);
+    (void)remove_abandoned();  // Otherwise reserve() tries again.
+  }
+  return took;
+}
+
+// It must not become a spare: after a crash its number could be used again, and its stamps would then look valid.
+Result<> JournalDisk::remove_abandoned() {
+  if (abandoned_.empty()) return {};
+  if (auto removed = files_.remove(abandoned_); !removed && removed.error().kind != ErrorKind::not_found)
+    return removed;
+  abandoned_.clear();
+  return {};
+}
+
 Result<Duration> JournalDisk::write_and_sync(const Write& write) {
+  CONCLAVE_ASSERT(write.new_segment || file_ != nullptr);
   if (write.new_segment) {
     file_.reset();
     auto file = pool_.place(write.new_segment->number, write.segment_bytes);
@@ -33,11 +55,11 @@ Result<> JournalDisk::write_and_sync_at(uint64_t offset, BytesView bytes) {
   return done;
 }
 
-bool JournalDisk::reserve(uint64_t bytes) {
-  const Result<> reserved = failure_ ? Result<>() : pool_.reserve(bytes);
-  if (!reserved && reserved.error().kind == ErrorKind::no_space) return false;
-  if (!reserved) failure_ = reserved.error();
-  return true;
+Result<> JournalDisk::reserve(uint64_t bytes) {
+  return unless_failed([&] {
+    const auto removed = remove_abandoned();
+    return removed ? pool_.reserve(bytes) : removed;
+  });
 }
 
 Result<bool> JournalDisk::prepare_step(uint64_t bytes) {

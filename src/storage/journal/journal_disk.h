@@ -1,9 +1,10 @@
 // The worker's part of the journal: the file being written and the pool of segments. Every method blocks. After the
-// first error all later calls fail, so that work queued after a failure writes nothing (B36).
+// first error that is not temporary all later calls fail, so that work queued after a failure writes nothing (B36).
 //
 // On the journal's worker, or before the loop starts.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -25,6 +26,13 @@ class JournalDisk {
 
   SegmentPool& pool() { return pool_; }
 
+  // From now on, a lack of space, of file descriptors or of a directory is temporary.
+  void tolerate_shortages() { tolerates_shortages_ = true; }
+  // Any thread.
+  static bool is_shortage(const Error& error) {
+    return error.kind == ErrorKind::no_space || error.kind == ErrorKind::limit || error.kind == ErrorKind::not_found;
+  }
+
   struct Write {
     std::optional<SegmentHeader> new_segment;  // begin this segment with the batch
     uint64_t segment_bytes = 0;                // size of the new segment
@@ -35,9 +43,11 @@ class JournalDisk {
   //
   // A new segment gets its header after its first batch is durable. A segment with a header therefore always begins
   // with a whole batch, and what it says about older segments (SegmentHeader::first_sequence) may be relied on.
-  Result<Duration> write(const Write& write) {
-    return unless_failed([&] { return write_and_sync(write); });
-  }
+  //
+  // After an error the file is never written or synced again. The next write must begin a segment with a new number.
+  Result<Duration> write(const Write& write);
+  // Runs work on another file of the journal's directory.
+  Result<> run(const std::function<Result<>()>& work) { return unless_failed(work); }
 
   // As those of SegmentPool.
   Result<> recycle(uint64_t segment) {
@@ -49,8 +59,7 @@ class JournalDisk {
   Result<> shrink_spares(uint64_t bytes) {
     return unless_failed([&] { return pool_.shrink_spares(bytes); });
   }
-  // Returns false if the disk has no space for such a segment. After any other error, the next write fails.
-  bool reserve(uint64_t bytes);
+  Result<> reserve(uint64_t bytes);
   // As SegmentPool::prepare_step. Its failure is not one of the journal: no record was at stake.
   Result<bool> prepare_step(uint64_t bytes);
   // Cuts a segment that is no longer written.
@@ -59,12 +68,13 @@ class JournalDisk {
 
  private:
   template <class Work>
-  auto unless_failed(Work work) -> decltype(work()) {
+  auto unless_failed(const Work& work) -> decltype(work()) {
     if (failure_) return std::unexpected(*failure_);
     auto done = work();
-    if (!done) failure_ = done.error();
+    if (!done && !(tolerates_shortages_ && is_shortage(done.error()))) failure_ = done.error();
     return done;
   }
+  Result<> remove_abandoned();
   Result<Duration> write_and_sync(const Write& write);
   Result<> write_and_sync_at(uint64_t offset, BytesView bytes);
 
@@ -74,6 +84,8 @@ class JournalDisk {
   SegmentPool pool_;
   std::unique_ptr<env::File> file_;
   std::string path_;
+  std::string abandoned_;  // the path of a new segment whose first write has failed
+  bool tolerates_shortages_ = false;
   std::optional<Error> failure_;
 };
 

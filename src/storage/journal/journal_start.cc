@@ -2,15 +2,26 @@
 
 #include <fmt/format.h>
 
+#include "storage/reserve.h"
 #include "storage/segments/batch.h"
 
 namespace conclave::storage {
 namespace {
 
-// On a nearly full disk, each start takes only a small part of the space that is left.
-uint64_t first_segment_bytes(JournalDisk& disk, const JournalOptions& options) {
-  if (!options.waits_for_space) return options.segment_bytes;
-  return std::min(options.segment_bytes, (disk.pool().free_bytes() + disk.pool().spare_bytes()) / 32);
+// On a nearly full disk, each start takes only a small part of the space that is left. A quota shows only when the
+// allocation fails.
+Result<uint64_t> allocate_first_segment(env::Files& files, JournalDisk& disk, const JournalOptions& options,
+                                        uint64_t batch_bytes) {
+  constexpr uint64_t kShare = 32;
+  if (!options.waits_for_space) return segment_size(options.segment_bytes, batch_bytes);
+  uint64_t wanted = std::min(options.segment_bytes, (disk.pool().free_bytes() + disk.pool().spare_bytes()) / kShare);
+  for (;; wanted /= kShare) {
+    const uint64_t size = segment_size(wanted, batch_bytes);
+    const auto reserved = disk.reserve(size);
+    if (reserved) return size;
+    if (reserved.error().kind != ErrorKind::no_space || wanted == 0) return std::unexpected(reserved.error());
+    release_reserve(files);
+  }
 }
 
 }  // namespace
@@ -43,7 +54,8 @@ Result<> check_owner(const RecoveredJournal& recovered, const std::string& direc
 // Begins a new segment at every start. Its number is new, so nothing that a torn write left behind can pass for a part
 // of it. Its first batch is the last batch found, written again: those bytes may only have been in the page cache, and
 // after a failed sync even a second sync would not bring them to the disk (B36).
-Result<Position> begin_segment(JournalDisk& disk, const RecoveredJournal& recovered, const JournalOptions& options) {
+Result<Position> begin_segment(env::Files& files, JournalDisk& disk, const RecoveredJournal& recovered,
+                               const JournalOptions& options) {
   Position position;
   for (const RecoveredSegment& segment : recovered.segments) {
     position.segments.push_back({segment.number, segment.size, segment.last, segment.header.first_sequence});
@@ -72,7 +84,9 @@ Result<Position> begin_segment(JournalDisk& disk, const RecoveredJournal& recove
   }
   const uint64_t number = recovered.highest_number + 1;
   const uint64_t bytes = batch.sectors() * kSectorBytes;
-  const uint64_t size = segment_size(first_segment_bytes(disk, options), bytes);
+  const auto allocated = allocate_first_segment(files, disk, options, bytes);
+  if (!allocated) return std::unexpected(allocated.error());
+  const uint64_t size = *allocated;
   batch.seal({.segment = number,
               .sequence = first_sequence,
               .start = kSegmentHeaderBytes,
@@ -90,7 +104,10 @@ Result<Position> begin_segment(JournalDisk& disk, const RecoveredJournal& recove
                              .last_before = recovered.last_batch_whole ? recovered.last_before : position.last()};
   const auto written =
       disk.write({.new_segment = header, .segment_bytes = size, .offset = kSegmentHeaderBytes, .batch = batch.bytes()});
-  if (!written) return std::unexpected(written.error());
+  if (!written) {
+    if (written.error().kind == ErrorKind::no_space) release_reserve(files);  // for the next attempt
+    return std::unexpected(written.error());
+  }
 
   for (const uint64_t unused : recovered.void_segments) {
     if (auto ok = disk.recycle(unused); !ok) return std::unexpected(ok.error());

@@ -35,6 +35,7 @@ uint64_t segment_size(uint64_t wanted, uint64_t batch_bytes = 0);
 // Fails unless the journal belongs to this replica and its engine.
 Result<> check_owner(const RecoveredJournal& recovered, const std::string& directory, const JournalOptions& options);
 
-Result<Position> begin_segment(JournalDisk& disk, const RecoveredJournal& recovered, const JournalOptions& options);
+Result<Position> begin_segment(env::Files& files, JournalDisk& disk, const RecoveredJournal& recovered,
+                               const JournalOptions& options);
 
 }  // namespace conclave::storage

@@ -58,6 +58,7 @@ uint64_t Batch::bytes_bound(const consensus::Persist& persist) {
 }
 
 void Batch::seal(const Place& place) {
+  unsealed_size_ = out_.logical_size();
   BatchMark mark;
   mark.segment = place.segment;
   mark.sequence = place.sequence;

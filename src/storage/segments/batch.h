@@ -44,6 +44,8 @@ class Batch {
     TouchedRange recent;
   };
   void seal(const Place& place);
+  // Undoes seal(), so that the batch can get another place.
+  void unseal() { out_.truncate(unsealed_size_); }
   BytesView bytes() const { return out_.physical(); }  // REQUIRES: sealed
   // Back to a new batch; keeps the memory.
   void clear();
@@ -56,6 +58,7 @@ class Batch {
   std::vector<RecordHeader> directory_;
   std::optional<consensus::HardState> hard_state_;
   TouchedRange touched_;
+  uint64_t unsealed_size_ = 0;
 };
 
 }  // namespace conclave::storage

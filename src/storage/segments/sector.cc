@@ -92,9 +92,10 @@ void SectorWriter::stamp(uint64_t segment, uint64_t sequence, uint64_t first_sec
   }
 }
 
-void SectorWriter::clear() {
-  bytes_.clear();
-  logical_size_ = 0;
+void SectorWriter::truncate(uint64_t logical_size) {
+  CONCLAVE_ASSERT(logical_size <= logical_size_);
+  bytes_.resize(physical_position(logical_size));
+  logical_size_ = logical_size;
 }
 
 UnpackedSectors unpack_sectors(BytesView sectors, uint64_t segment, uint64_t sequence, uint64_t first_sector) {

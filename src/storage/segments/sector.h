@@ -38,7 +38,8 @@ class SectorWriter {
   void pad_to(uint64_t logical_size);  // with zeroes
   // Stamps every sector. REQUIRES: logical_size() is a multiple of kSectorData.
   void stamp(uint64_t segment, uint64_t sequence, uint64_t first_sector);
-  void clear();
+  void truncate(uint64_t logical_size);
+  void clear() { truncate(0); }
 
   uint64_t logical_size() const { return logical_size_; }
   // Begins at a multiple of the size of a sector, so that it may be written around the page cache.

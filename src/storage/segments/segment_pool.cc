@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/plant.h"
+#include "env/whole_file.h"
 #include "storage/segments/journal_format.h"
 
 namespace conclave::storage {
@@ -58,6 +59,18 @@ Result<> SegmentPool::discard_spares() {
   return files_.sync_directory(directory_);
 }
 
+Result<> SegmentPool::sync_names() {
+  const auto synced = files_.sync_directory(directory_);
+  return synced || is_gone(synced.error()) ? Result<>() : synced;
+}
+
+// The space of a removed file is freed gradually, so it is truncated first. The caller reports the earlier error.
+void SegmentPool::discard(const std::string& path, std::unique_ptr<env::File> file) {
+  (void)file->resize(0);
+  file.reset();
+  (void)files_.remove(path);
+}
+
 Result<> SegmentPool::check_space(const Spare& spare, uint64_t bytes) const {
   constexpr uint64_t kSmallFilesBytes = 64 << 10;
   if (!leaves_space_ || spare.size >= bytes || free_bytes() + spare.size >= 2 * bytes + kSmallFilesBytes) return {};
@@ -65,29 +78,26 @@ Result<> SegmentPool::check_space(const Spare& spare, uint64_t bytes) const {
 }
 
 Result<> SegmentPool::reserve(uint64_t bytes) {
-  if (!reserved_.empty()) return {};
+  if (reserved_) return {};
   Spare spare;
   std::unique_ptr<env::File> file;
   while (!spares_.empty() && !file) {
     spare = spares_.front();
-    spares_.erase(spares_.begin());
     auto opened = files_.open(spare.path, env::Files::Open::read_write);
-    if (opened) {
-      file = std::move(*opened);
-    } else if (!is_gone(opened.error())) {
-      return std::unexpected(opened.error());
-    }
+    if (!opened && !is_gone(opened.error())) return std::unexpected(opened.error());
+    spares_.erase(spares_.begin());
+    if (opened) file = std::move(*opened);
   }
   if (file == nullptr && growing_) {
-    file = std::move(growing_);
     spare = growing_spare_;
     const auto there = files_.exists(spare.path);
     if (!there) return std::unexpected(there.error());
+    file = std::move(growing_);
     if (!*there) file.reset();
   }
   if (file == nullptr) {
     spare = {new_spare_path(), 0};
-    auto created = files_.open(spare.path, env::Files::Open::create_or_truncate);
+    auto created = env::create_with_directory(files_, spare.path);
     if (!created) return std::unexpected(created.error());
     file = std::move(*created);
   }
@@ -96,19 +106,22 @@ Result<> SegmentPool::reserve(uint64_t bytes) {
     if (grown) grown = file->resize(bytes);
     if (grown) grown = file->sync();
     if (!grown) {
-      file.reset();
-      (void)files_.remove(spare.path);  // gives the space back; the error that counts is the first one
+      discard(spare.path, std::move(file));
       return std::unexpected(grown.error());
     }
   }
-  reserved_ = spare.path;
+  reserved_ = {spare.path, bytes};
   return {};
 }
 
 Result<std::unique_ptr<env::File>> SegmentPool::place(uint64_t number, uint64_t bytes) {
   if (auto ok = reserve(bytes); !ok) return std::unexpected(ok.error());
   const std::string path = path_of(number);
-  if (auto ok = files_.rename(std::exchange(reserved_, {}), path); !ok) return std::unexpected(ok.error());
+  Spare spare = *std::exchange(reserved_, std::nullopt);
+  if (auto ok = files_.rename(spare.path, path); !ok) {
+    spares_.insert(spares_.begin(), std::move(spare));
+    return std::unexpected(ok.error());
+  }
   const auto to_write = [&] { return files_.open(path, env::Files::Open::read_write_direct); };
   if (CONCLAVE_PLANT(directory_not_synced)) return to_write();
   if (auto ok = files_.sync_directory(directory_); !ok) return std::unexpected(ok.error());
@@ -118,21 +131,22 @@ Result<std::unique_ptr<env::File>> SegmentPool::place(uint64_t number, uint64_t 
 Result<> SegmentPool::recycle(uint64_t number) {
   const std::string path = path_of(number);
   auto file = files_.open(path, env::Files::Open::read_only);
-  if (!file && is_gone(file.error())) return {};
+  if (!file && is_gone(file.error())) return sync_names();
   if (!file) return std::unexpected(file.error());
   const auto size = (*file)->size();
   if (!size) return std::unexpected(size.error());
   const Spare spare{new_spare_path(), *size};
-  if (auto ok = files_.rename(path, spare.path); !ok) return ok;
-  spares_.push_back(spare);
-  return files_.sync_directory(directory_);
+  auto gone = files_.rename(path, spare.path);
+  if (gone) spares_.push_back(spare);
+  if (!gone && gone.error().kind == ErrorKind::no_space) gone = files_.remove(path);
+  return gone ? sync_names() : gone;
 }
 
 Result<> SegmentPool::remove_surplus(size_t in_use) {
   if (spares_.size() <= std::max(spares_max_, in_use)) return {};
   if (auto ok = files_.remove(spares_.back().path); !ok && !is_gone(ok.error())) return ok;
   spares_.pop_back();
-  return files_.sync_directory(directory_);
+  return sync_names();
 }
 
 Result<> SegmentPool::shrink_spares(uint64_t bytes) {
@@ -158,8 +172,7 @@ Result<bool> SegmentPool::prepare_step(uint64_t bytes) {
   if (ok) ok = growing_->resize(size);
   if (ok) ok = growing_->sync();
   if (!ok) {
-    growing_.reset();
-    (void)files_.remove(growing_spare_.path);  // gives the space back; the error that counts is the first one
+    discard(growing_spare_.path, std::move(growing_));
     return std::unexpected(ok.error());
   }
   growing_spare_.size = size;

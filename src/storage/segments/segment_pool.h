@@ -5,8 +5,10 @@
 // Blocking; on the journal's worker, or before the loop starts.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -31,12 +33,16 @@ class SegmentPool {
   // can be as large as a segment.
   void leave_space_to_reopen() { leaves_space_ = true; }
 
-  // Allocates the file for the next call of place(). It may be called again after no_space.
+  // Assumes that no more than this is free, whatever the file system reports.
+  void limit_free_bytes(uint64_t bytes) { free_bytes_max_ = bytes; }
+
+  // Allocates the file for the next call of place(). It may be called again after an error.
   Result<> reserve(uint64_t bytes);
   // A file of this size, durable under the name of segment `number`. Its content is stale or zero.
   Result<std::unique_ptr<env::File>> place(uint64_t number, uint64_t bytes);
 
-  // Makes the segment a spare. Durable on return.
+  // Makes the segment a spare, or deletes it if the disk has no space for the new name. Durable on return. It may be
+  // called again after an error.
   Result<> recycle(uint64_t number);
 
   // Removes one spare if there are more than were to be kept ready, and more than there are segments in use. For each
@@ -53,7 +59,7 @@ class SegmentPool {
   size_t spares() const { return spares_.size(); }
   uint64_t spare_bytes() const;
   // Returns a very large number if the file system does not report its free space.
-  uint64_t free_bytes() const { return files_.free_bytes().value_or(INT64_MAX); }
+  uint64_t free_bytes() const { return std::min(files_.free_bytes().value_or(INT64_MAX), free_bytes_max_); }
 
  private:
   struct Spare {
@@ -61,6 +67,8 @@ class SegmentPool {
     uint64_t size = 0;
   };
   std::string new_spare_path();
+  Result<> sync_names();
+  void discard(const std::string& path, std::unique_ptr<env::File> file);
   Result<> check_space(const Spare& spare, uint64_t bytes) const;
 
   env::Files& files_;
@@ -70,7 +78,8 @@ class SegmentPool {
   uint64_t next_spare_ = 1;
   std::unique_ptr<env::File> growing_;  // the spare being prepared
   Spare growing_spare_;
-  std::string reserved_;  // the path that reserve() has prepared, if any
+  std::optional<Spare> reserved_;  // by reserve()
+  uint64_t free_bytes_max_ = INT64_MAX;
   bool leaves_space_ = false;
 };
 

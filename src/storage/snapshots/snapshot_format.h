@@ -13,6 +13,9 @@
 
 namespace conclave::storage {
 
+// This file in the data directory asks a running replica for a snapshot.
+inline constexpr const char* kSnapshotRequestName = "SNAPSHOT_REQUEST";
+
 inline constexpr size_t kSnapshotHeaderSize = 128;
 inline constexpr size_t kChunkHeaderSize = 48;
 inline constexpr size_t kSnapshotFooterSize = 64;

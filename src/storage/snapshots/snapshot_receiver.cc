@@ -13,6 +13,8 @@
 namespace conclave::storage {
 namespace {
 
+constexpr size_t kSmallStateBytes = 1 << 20;
+
 // The worker's half. After the first error every call fails alike.
 class SnapshotInput {
  public:
@@ -38,6 +40,12 @@ class SnapshotInput {
 
   Result<SnapshotFile> commit() {
     const std::string name = snapshot_name(meta_);
+    auto small_state = std::make_shared<Bytes>();
+    const auto keep = [&small_state](BytesView chunk) {
+      if (small_state != nullptr && small_state->size() + chunk.size() > kSmallStateBytes) small_state.reset();
+      if (small_state != nullptr) small_state->append(chunk);
+      return Result<>();
+    };
     auto ok = guarded([&]() -> Result<> {
       if (have_ != size_) {
         return fail(ErrorKind::invalid_argument,
@@ -46,16 +54,14 @@ class SnapshotInput {
       if (auto opened = open(); !opened) return opened;
       if (auto synced = file_->sync(); !synced) return synced;
       file_.reset();
-      auto whole = verify_snapshot(*state_, partial_, meta_);
-      if (!whole) {
-        if (whole.error().kind == ErrorKind::corrupt) (void)state_->files.remove(partial_);
-        return whole;
-      }
+      if (auto whole = verify_snapshot(*state_, partial_, meta_, keep); !whole) return whole;
       return env::put_in_place(state_->files, partial_, state_->path(name));
     });
     if (!ok) return std::unexpected(ok.error());
-    return SnapshotFile{.meta = meta_, .name = name, .size = size_};
+    return SnapshotFile{.meta = meta_, .name = name, .size = size_, .state = std::move(small_state)};
   }
+
+  void close() { file_.reset(); }
 
  private:
   Result<> guarded(auto step) {
@@ -64,18 +70,25 @@ class SnapshotInput {
     if (!ok) {
       failure_ = ok.error();
       file_.reset();
-      // A full disk: give the space back; resuming needs it anyway. After a failed write or sync what is read back may
-      // never reach the disk, and a second sync would not tell (B36): nothing may resume from it.
-      if (failure_->kind == ErrorKind::no_space || failure_->kind == ErrorKind::io)
-        (void)state_->files.remove(partial_);
+      // A full disk needs the space back. After a failed write or sync, what is read back may never reach the disk, and
+      // a second sync would not tell (B36). So nothing resumes after an error.
+      (void)state_->files.remove(partial_);
     }
     return ok;
   }
 
   Result<> open() {
     if (file_) return {};
-    const auto mode = have_ > 0 ? env::Files::Open::read_write : env::Files::Open::create_or_truncate;
-    auto file = state_->files.open(partial_, mode);
+    const auto room = state_->files.free_bytes();
+    if (!room) return std::unexpected(room.error());
+    if (*room < size_ - have_) {
+      return fail(
+          ErrorKind::no_space,
+          fmt::format("{}: not enough disk space for the snapshot: {} more bytes are needed, but only {} are free",
+                      partial_, size_ - have_, *room));
+    }
+    auto file = have_ > 0 ? state_->files.open(partial_, env::Files::Open::read_write)
+                          : env::create_with_directory(state_->files, partial_);
     if (!file) return std::unexpected(file.error());
     file_ = std::move(*file);
     return {};
@@ -103,7 +116,10 @@ class SnapshotReceiverImpl final : public SnapshotReceiver {
     state_->receiving.insert(name_);
   }
 
-  ~SnapshotReceiverImpl() override { state_->receiving.erase(name_); }
+  ~SnapshotReceiverImpl() override {
+    state_->receiving.erase(name_);
+    state_->worker.submit([input = input_] { input->close(); }, [] {});
+  }
 
   uint64_t have() const override { return *have_; }
 
@@ -123,7 +139,10 @@ class SnapshotReceiverImpl final : public SnapshotReceiver {
         [input = input_, offset, bytes = std::move(bytes), result] {
           if (*result) *result = input->append(offset, bytes);
         },
-        [have = std::weak_ptr(have_), end, result, done = std::move(done)]() mutable {
+        [have = std::weak_ptr(have_), state = state_, name = name_, is_in_order = result->has_value(), end, result,
+         done = std::move(done)]() mutable {
+          const auto partial = state->received.find(name);
+          if (is_in_order && partial != state->received.end()) partial->second = *result ? end : 0;
           const auto alive = have.lock();
           if (!alive) return;
           if (*result) *alive = end;
@@ -133,11 +152,13 @@ class SnapshotReceiverImpl final : public SnapshotReceiver {
 
   void commit(std::move_only_function<void(Result<SnapshotFile>)> done) override {
     auto result = std::make_shared<Result<SnapshotFile>>();
-    state_->worker.submit([input = input_, result] { *result = input->commit(); },
-                          [alive = std::weak_ptr(have_), state = state_, result, done = std::move(done)]() mutable {
-                            if (*result) state->add(**result);
-                            if (!alive.expired()) done(std::move(*result));
-                          });
+    state_->worker.submit(
+        [input = input_, result] { *result = input->commit(); },
+        [alive = std::weak_ptr(have_), state = state_, name = name_, result, done = std::move(done)]() mutable {
+          state->received.erase(name);
+          if (*result) state->add(**result);
+          if (!alive.expired()) done(std::move(*result));
+        });
   }
 
  private:

@@ -107,7 +107,11 @@ TEST(SnapshotReceiver, RefusesAFileForWhichThereIsNoRoom) {
   TestStore b;
   ASSERT_TRUE(b.open());
   b.files->set_free_bytes(1000);
-  const auto refused = b.store->receive(meta_at(3), 1001);
+  const auto receiver = b.store->receive(meta_at(3), 1001);
+  ASSERT_TRUE(receiver);
+  Result<> refused;
+  (*receiver)->append(0, "a", [&refused](const Result<>& appended) { refused = appended; });
+  b.worker.run();
   ASSERT_FALSE(refused);
   EXPECT_EQ(refused.error().kind, ErrorKind::no_space);
 }

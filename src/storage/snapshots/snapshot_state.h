@@ -2,6 +2,7 @@
 // only, except for the const members, which tasks on the worker use too.
 #pragma once
 
+#include <map>
 #include <set>
 #include <string>
 #include <vector>
@@ -23,8 +24,8 @@ struct SnapshotState {
   std::vector<SnapshotFile> list;   // newest first
   std::set<std::string> valid;      // names of files known to be whole: written, received, loaded or verified here
   std::set<std::string> receiving;  // names of partial files with a receiver
-  std::set<std::string> deserted;   // of those that are about to be removed
-  std::multiset<std::string> held;  // names of files that purge leaves, once for each that reads them
+  std::map<std::string, uint64_t> received;  // the bytes in each partial file, with or without a receiver
+  std::multiset<std::string> held;           // names of files that purge leaves, once for each that reads them
 
   std::string path(const std::string& name) const { return directory + "/" + name; }
   // Puts a whole file on the list, in its place.

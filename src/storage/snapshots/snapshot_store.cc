@@ -91,7 +91,11 @@ class SnapshotStoreImpl final : public SnapshotStore {
         return opened ? chunks.emplace(*std::move(opened)).next() : std::unexpected(opened.error());
       }
     };
-    return [this, reading = std::make_shared<Reading>(state_->path(file.name))](auto done) {
+    const auto reading = std::make_shared<Reading>(state_->path(file.name));
+    const std::shared_ptr<void> closer(nullptr, [&worker = state_->worker, reading](void* /*nothing*/) {
+      worker.submit([reading] { reading->chunks.reset(); }, [] {});  // Closing a file can block too.
+    });
+    return [this, reading, closer](auto done) {
       state_->worker.submit([state = std::shared_ptr<const SnapshotState>(state_),
                              reading] { reading->chunk = reading->next(state->files); },
                             [alive = std::weak_ptr(alive_), reading, done = std::move(done)]() mutable {
@@ -107,6 +111,18 @@ class SnapshotStoreImpl final : public SnapshotStore {
     return {};
   }
 
+  void quarantine_later(const SnapshotFile& file, Task done) override {
+    const std::string name = file.name;
+    state_->remove(name);
+    state_->worker.submit(
+        [state = std::shared_ptr<const SnapshotState>(state_), name] {
+          if (const auto aside = put_aside(*state, name); !aside) {
+            log::warning("snapshot", "cannot quarantine a snapshot", {{"reason", aside.error().message}});
+          }
+        },
+        std::move(done));
+  }
+
   Result<std::unique_ptr<SnapshotWriter>> begin(const SnapshotMeta& meta, SnapshotVersion version) override {
     if (auto ok = check_cell(meta); !ok) return std::unexpected(ok.error());
     return make_snapshot_writer(state_, meta, version);
@@ -116,17 +132,8 @@ class SnapshotStoreImpl final : public SnapshotStore {
     if (auto ok = check_cell(meta); !ok) return std::unexpected(ok.error());
     const std::string name = receiving_name(meta, size);
     if (state_->receiving.contains(name)) return fail(ErrorKind::already_exists, name + ": download already running");
-    const auto have = state_->deserted.contains(name) ? Result<uint64_t>(0) : bytes_here(state_->path(name), size);
-    if (!have) return std::unexpected(have.error());
-    const auto room = state_->files.free_bytes();
-    if (!room) return std::unexpected(room.error());
-    if (*room < size - *have) {
-      return fail(
-          ErrorKind::no_space,
-          fmt::format("{}: not enough disk space for the snapshot: {} more bytes are needed, but only {} are free",
-                      state_->path(name), size - *have, *room));
-    }
-    auto receiver = make_snapshot_receiver(state_, meta, size, *have);
+    const uint64_t have = state_->received[name];
+    auto receiver = make_snapshot_receiver(state_, meta, size, have <= size ? have : 0);
     remove_deserted_receptions();
     return receiver;
   }
@@ -181,34 +188,12 @@ class SnapshotStoreImpl final : public SnapshotStore {
 
   // Partial files without a receiver: another one is coming instead. On the worker, behind what their receivers wrote.
   void remove_deserted_receptions() {
-    const auto names = state_->files.list(state_->directory);
-    if (!names) return;
-    auto deserted = std::make_shared<std::vector<std::string>>();
-    for (const std::string& name : *names) {
-      const auto parsed = parse_snapshot_name(name, state_->cell);
-      if (!parsed || parsed->kind != SnapshotNameKind::receiving || state_->receiving.contains(name)) continue;
-      if (state_->deserted.insert(name).second) deserted->push_back(name);
-    }
-    if (deserted->empty()) return;
-    state_->worker.submit(
-        [state = std::shared_ptr<const SnapshotState>(state_), deserted] {
-          for (const std::string& name : *deserted) (void)state->files.remove(state->path(name));  // else at a start
-        },
-        [state = state_, deserted] {
-          for (const std::string& name : *deserted) state->deserted.erase(name);
-        });
-  }
-
-  // How much of a partial file can be used.
-  Result<uint64_t> bytes_here(const std::string& path, uint64_t size) const {
-    const auto there = state_->files.exists(path);
-    if (!there) return std::unexpected(there.error());
-    if (!*there) return 0;
-    const auto file = state_->files.open(path, env::Files::Open::read_only);
-    if (!file) return std::unexpected(file.error());
-    const auto have = (*file)->size();
-    if (!have) return std::unexpected(have.error());
-    return *have <= size ? *have : 0;
+    std::erase_if(state_->received, [this](const auto& partial) {
+      if (state_->receiving.contains(partial.first)) return false;
+      state_->worker.submit([&files = state_->files, path = state_->path(partial.first)] { (void)files.remove(path); },
+                            [] {});  // If it fails, a later start removes the file.
+      return true;
+    });
   }
 
   const std::shared_ptr<SnapshotState> state_;
@@ -242,7 +227,12 @@ Result<> scan_directory(SnapshotState& state) {
   }
   std::ranges::sort(state.list, newer);
   for (const auto& [name, index] : receptions) {
-    if (!state.list.empty() && index <= state.list.front().meta.index) leftovers.push_back(name);
+    if (!state.list.empty() && index <= state.list.front().meta.index) {
+      leftovers.push_back(name);
+      continue;
+    }
+    const auto file = state.files.open(state.path(name), env::Files::Open::read_only);
+    state.received[name] = file ? (*file)->size().value_or(0) : 0;
   }
   for (const std::string& name : leftovers) {
     if (auto ok = state.files.remove(state.path(name)); !ok) return ok;
@@ -255,7 +245,7 @@ Result<> scan_directory(SnapshotState& state) {
 
 void SnapshotState::add(const SnapshotFile& file) {
   remove(file.name);
-  list.insert(std::ranges::lower_bound(list, file, newer), file);
+  list.insert(std::ranges::lower_bound(list, file, newer), {.meta = file.meta, .name = file.name, .size = file.size});
   valid.insert(file.name);
 }
 

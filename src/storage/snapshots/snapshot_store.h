@@ -1,8 +1,8 @@
 // Snapshots: checksummed files, each the exact state at one index, written in chunks while the replica serves. A file
 // gets its final name only when it is complete and durable. docs/internals/formats/snapshot.md describes every byte.
 //
-// Used from the loop thread; blocking work runs on the given worker, except in open() and load(), which run before the
-// loop serves.
+// Used from the loop thread; blocking work runs on the given worker, except in open(), load() and quarantine(), which
+// run before the loop serves.
 #pragma once
 
 #include <cstdint>
@@ -39,6 +39,8 @@ struct SnapshotFile {
   SnapshotMeta meta;
   std::string name;
   uint64_t size = 0;
+  // A receiver returns the state of a small file too, so that it can be loaded at once without a disk call.
+  std::shared_ptr<const Bytes> state = nullptr;
 };
 
 // Does a chunk hold for this snapshot alone, or may later ones take it over?
@@ -73,7 +75,7 @@ class SnapshotWriter {
 };
 
 // Receives the file of a peer, byte by byte as it is there. Destroying it unfinished keeps the partial file, so that a
-// later receiver for the same meta and size resumes; after an error of the disk it is removed (B36).
+// later receiver for the same meta and size resumes; after an error it is removed (B36).
 class SnapshotReceiver {
  public:
   virtual ~SnapshotReceiver() = default;
@@ -99,14 +101,17 @@ class SnapshotStore {
   // nothing after the last one. One call at a time.
   using NextChunk = std::function<void(std::move_only_function<void(Result<std::optional<Bytes>>)> done)>;
   virtual NextChunk read_chunks(const SnapshotFile& file) = 0;
-  // A file found corrupt: renamed aside, so that it is kept for the operator and never chosen again.
+  // A file found corrupt: renamed aside, so that it is kept for the operator and never chosen again. Blocking.
   virtual Result<> quarantine(const SnapshotFile& file) = 0;
+  // The same on the worker. The file leaves list() at once, and an error is only logged.
+  virtual void quarantine_later(const SnapshotFile& file, Task done) = 0;
 
   virtual Result<std::unique_ptr<SnapshotWriter>> begin(const SnapshotMeta& meta, SnapshotVersion version) = 0;
   Result<std::unique_ptr<SnapshotWriter>> begin(const SnapshotMeta& meta) {
     return begin(meta, SnapshotVersion::plain);
   }
-  // Partial files that have no receiver, but the one that this one resumes, are removed.
+  // Partial files that have no receiver, but the one that this one resumes, are removed. The first append fails with
+  // no_space if the file would not fit.
   virtual Result<std::unique_ptr<SnapshotReceiver>> receive(const SnapshotMeta& meta, uint64_t size) = 0;
   // Raw bytes of a file, for sending to a peer.
   virtual void read(const SnapshotFile& file, uint64_t offset, size_t size,

@@ -124,7 +124,7 @@ class SnapshotOutput {
 
   Result<> open() {
     if (file_) return {};
-    auto file = files_.open(partial_, env::Files::Open::create_or_truncate);
+    auto file = env::create_with_directory(files_, partial_);
     if (!file) return std::unexpected(file.error());
     file_ = std::move(*file);
     const auto header = encode_snapshot_header(meta_, version_);

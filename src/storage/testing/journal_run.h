@@ -31,7 +31,19 @@ class JournalRun final : public CrashSubject {
     models_.push_back(std::move(next));
     j_.append(persist);
   }
-  void flush() { j_.worker.run(); }
+  void flush() {
+    j_.worker.run();
+    while (j_.options.waits_for_space && alive() && j_.journal->usage().obstacle) {
+      j_.journal->adapt({});
+      j_.worker.run();
+    }
+  }
+  // From the next start on, the journal waits for space, and this operation after that start finds none.
+  void lack_space_at(uint64_t operation) {
+    j_.options.waits_for_space = true;
+    restart();
+    j_.files->fail_at(j_.files->operations() + operation, ErrorKind::no_space);
+  }
   void append_and_wait(consensus::Persist persist) {
     append(std::move(persist));
     flush();

@@ -35,7 +35,7 @@ struct Waiting {
 };
 
 // Why a running replica makes no progress, or soon will not.
-enum class Ailment : uint8_t { none, disk_stalled, disk_full, not_applying, other };
+enum class Ailment : uint8_t { none, disk_stalled, disk_full, not_applying, disk_error, files_missing, other };
 
 // The link to a peer, as seen from one end.
 enum class Link : uint8_t {

@@ -37,6 +37,7 @@ void fields(Is<Progress> auto& of, auto& field) {
   field("has_failed", of.has_failed);
   field("may_vote", of.may_vote);
   field("serves_locks", of.serves_locks);
+  field("refuses_clients", of.refuses_clients);
   field("syncs", of.syncs);
   field("hears", of.hears);
 }
@@ -79,6 +80,8 @@ void fields(Is<Disk> auto& of, auto& field) {
   field("free_bytes", of.free_bytes);
   field("data_bytes_max", of.data_bytes_max);
   field("has_refused", of.has_refused);
+  field("error", of.error);
+  field("loss", of.loss);
 }
 
 void fields(Is<TreeUse> auto& of, auto& field) {
@@ -111,6 +114,13 @@ void fields(Is<Expiry> auto& of, auto& field) {
   field("revocation_list", of.revocation_list);
 }
 
+void fields(Is<PeerTrust> auto& of, auto& field) {
+  field("refusal", of.refusal);
+  field("has_unknown_issuer", of.has_unknown_issuer);
+  field("issuers", of.issuers);
+  field("trusted", of.trusted);
+}
+
 void fields(Is<Services> auto& of, auto& field) {
   field("lock_addresses", of.lock_addresses);
   field("has_etcd", of.has_etcd);
@@ -127,6 +137,7 @@ void fields(Is<ReplicaStatus> auto& of, auto& field) {
   field("zone", of.zone);
   field("role", of.role);
   field("serves", of.serves);
+  field("is_catching_up", of.is_catching_up);
   field("master", of.master);
   field("waiting", of.waiting);
   field("log", of.log);
@@ -146,6 +157,9 @@ void fields(Is<ReplicaStatus> auto& of, auto& field) {
   field("backups", of.backups);
   field("client_tls", of.client_tls);
   field("peer_tls", of.peer_tls);
+  field("peer_trust", of.peer_trust);
+  field("unusable_file", of.unusable_file);
+  field("clock_ms", of.clock_ms);
   field("services", of.services);
   field("settings", of.settings);
 }

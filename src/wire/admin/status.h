@@ -38,6 +38,7 @@ struct Progress {
   bool has_failed = false;
   bool may_vote = true;
   bool serves_locks = true;
+  bool refuses_clients = false;
   uint64_t syncs = 0;
   std::vector<int64_t> hears = {};
 };
@@ -82,6 +83,8 @@ struct Disk {
   std::optional<uint64_t> free_bytes = {};
   std::optional<uint64_t> data_bytes_max = {};  // the largest state for which it has room
   bool has_refused = false;                     // a write, in the last minute
+  std::string error = {};                       // of a file operation that has not succeeded since
+  std::string loss = {};                        // Files that a restart needs are missing, or were until a minute ago.
 };
 
 // The cell's own record, which a replica reports while it serves.
@@ -108,6 +111,15 @@ struct Expiry {
   int64_t revocation_list = 0;
 };
 
+// The certificate and the CA certificates with which the replica would connect to its peers after a restart.
+struct PeerTrust {
+  std::string refusal = {};         // why any peer would refuse the certificate
+  bool has_unknown_issuer = false;  // The replica's own CA certificates do not include its issuer.
+  // A peer accepts the certificate if it trusts one of the issuers. Both lists have hashes, and are empty if unknown.
+  std::vector<std::string> issuers = {};
+  std::vector<std::string> trusted = {};
+};
+
 struct Services {
   std::string lock_addresses = {};  // of all members, as --servers takes them
   bool has_etcd = false;
@@ -126,6 +138,7 @@ struct ReplicaStatus {
 
   Role role = Role::none;
   bool serves = false;
+  bool is_catching_up = false;  // A client would have to wait for that.
   std::optional<int64_t> master = {};
   Waiting waiting = {};
   std::optional<Log> log = {};
@@ -148,8 +161,15 @@ struct ReplicaStatus {
   std::optional<Backups> backups = {};
   Expiry client_tls = {};
   Expiry peer_tls = {};
+  PeerTrust peer_trust = {};
+  std::string unusable_file = {};        // A file has changed, and a restart would fail with this error.
+  std::optional<int64_t> clock_ms = {};  // Unix time
   Services services = {};
   std::map<std::string, std::string> settings = {};  // It has those that should be equal everywhere, unless default.
+
+  void note_unusable_file(const std::string& problem) {
+    if (!problem.empty()) unusable_file = problem;
+  }
 
   // These return null if it is not known.
   const Member* find(std::optional<int64_t> member) const;

@@ -20,6 +20,7 @@ static void put(Encoder& out, const Vitals& vitals) {
   out.fixed(vitals.state_bytes_max);
   out.varint(vitals.hears.size());
   for (const ReplicaId id : vitals.hears) out.u8(id.value);
+  if (vitals.refuses_clients) out.boolean(true);
 }
 static void get(Decoder& in, Vitals& vitals) {
   vitals.ailment = admin::Ailment{std::min(in.u8(), std::to_underlying(admin::Ailment::other))};
@@ -33,6 +34,8 @@ static void get(Decoder& in, Vitals& vitals) {
   const size_t count = in.count();
   if (count > UINT8_MAX) return in.fault();
   for (size_t i = 0; i < count; ++i) vitals.hears.emplace_back(in.u8());
+  vitals.refuses_clients = !in.done();
+  if (vitals.refuses_clients && in.u8() != 1) in.fault();
 }
 
 Bytes encode(const Vitals& message) {

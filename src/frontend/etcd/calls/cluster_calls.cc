@@ -43,7 +43,7 @@ void ClusterCalls::send_members(Call& call) const {
   const auto& urls = cell_.keyspace().urls();
   const std::string scheme = cell_.settings().peers_use_tls ? "https://" : "http://";  // clients accept no other
   for (const replica::PeerStatus& peer : cell_.context().replica.status().peers) {
-    api::Member member{.id = peer.id.value, .name = name_of(peer.id), .is_learner = !peer.voter};
+    api::Member member{.id = peer.id.value, .name = name_of(peer.id), .is_learner = !peer.voter || peer.has_lost_disk};
     if (peer.peer_address.port != 0) member.peer_urls.push_back(scheme + env::to_string(peer.peer_address));
     if (const auto url = urls.find(peer.id.value); url != urls.end() && !peer.witness) {
       member.client_urls.push_back(url->second);
@@ -86,7 +86,7 @@ void ClusterCalls::status(Call& call) const {
                                .raft_applied_index = replica.applied.value,
                                .db_size_in_use = bytes,
                                .is_learner = replica.standing == replica::Standing::observer};
-  if (const api::Status why = cell_.why_unavailable(); !why.ok()) response.errors.push_back(why.text);
+  if (const api::Status why = cell_.why_unhealthy(); !why.ok()) response.errors.push_back(why.text);
   if (is_full()) response.errors.push_back(fmt::format("memberID:{} alarm:NOSPACE ", replica.self.value));
   call.reply(response);
 }

@@ -82,6 +82,10 @@ std::string note_of_changes(const keys::Verdict& verdict) {
 
 void KvCalls::range(const CallPtr& call, keys::RangeRequest request, size_t bytes) {
   request.revision = std::max<int64_t>(request.revision, 0);
+  // This is the probe of `etcdctl endpoint health`.
+  if (request.key == "health" && request.range_end.empty() && !request.serializable) {
+    if (const api::Status why = cell_.why_unhealthy(); !why.ok()) return call->finish(why);
+  }
   if (!is_plain_get(*call, request) || cell_.records()) return txn(call, alone(std::move(request)), bytes);
   if (request.serializable || CONCLAVE_PLANT(range_without_barrier)) return read_key(call, std::move(request), bytes);
   cell_.after_sync(call, bytes, [this, call, bytes, range = std::move(request)]() mutable {

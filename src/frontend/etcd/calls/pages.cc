@@ -20,7 +20,7 @@ bool has_parameter(std::string_view query, std::string_view wanted) {
 // Liveness probes use both parameters, so that a replica is not restarted for a lost quorum or a full memory.
 Page health(const Calls& calls, std::string_view query) {
   const Cell& cell = calls.cell();
-  const api::Status status = has_parameter(query, "serializable=true") ? cell.why_unreadable() : cell.why_unavailable();
+  const api::Status status = has_parameter(query, "serializable=true") ? cell.why_unreadable() : cell.why_unhealthy();
   const bool is_healthy = status.ok() && (!calls.is_full() || has_parameter(query, "exclude=NOSPACE"));
   return {is_healthy ? 200U : 503U, api::kJsonType, fmt::format(R"({{"health":"{}"}})", is_healthy)};
 }
@@ -36,7 +36,7 @@ std::vector<ProbeCheck> readiness_checks(const Cell& cell, std::string_view quer
   std::vector<ProbeCheck> checks{{"data_corruption", is_corrupt ? "the state differs from that of the majority" : ""},
                                  {"serializable_read", cell.why_unreadable().text},
                                  {"non_learner"}};
-  if (!has_parameter(query, "serializable=true")) checks.push_back({"linearizable_read", cell.why_unavailable().text});
+  if (!has_parameter(query, "serializable=true")) checks.push_back({"linearizable_read", cell.why_unhealthy().text});
   return checks;
 }
 

@@ -46,6 +46,12 @@ api::Status Cell::why_unavailable() const {
   return context_.replica.serving() ? why_unreadable() : status_of(api::Trouble::no_leader);
 }
 
+api::Status Cell::why_unhealthy() const {
+  if (api::Status why = why_unavailable(); !why.ok()) return why;
+  const std::string why = context_.why_not_ready();
+  return why.empty() ? api::Status() : api::Status{api::StatusCode::unavailable, "conclave: " + why};
+}
+
 bool Cell::has_room_for(size_t bytes) const {
   constexpr size_t kShortBytes = 100;  // keep-alives are not refused for the long requests of others
   const Limits& limits = settings_.limits;

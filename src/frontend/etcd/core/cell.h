@@ -51,6 +51,8 @@ class Cell {
   api::Status why_unreadable() const;
   // Likewise for what needs the master.
   api::Status why_unavailable() const;
+  // The answer to health checks. It also fails if the replica serves, but should get no new clients.
+  api::Status why_unhealthy() const;
 
   // False while this replica starts. Calls wait until then, because clients take a refusal as final.
   bool is_ready() const { return is_ready_; }

@@ -28,7 +28,9 @@ struct Context {
   std::function<uint64_t()> state_bytes_max = [] { return std::numeric_limits<uint64_t>::max(); };
   std::function<Result<>(ReplicaId)> hand_over = nullptr;  // of the mastership; null: not offered
   std::function<std::string()> metrics = nullptr;          // in the format of Prometheus; null: not offered
-  const tenants::Tenants* tenants = nullptr;               // null without a tenants file
+  // Returns the text of health::readiness_of() if the replica is not ready, and otherwise an empty text.
+  std::function<std::string()> why_not_ready = [] { return std::string(); };
+  const tenants::Tenants* tenants = nullptr;  // null without a tenants file
 };
 
 }  // namespace conclave::frontend::etcd

@@ -41,6 +41,7 @@ class World final : env::Worker {
                                                 return {};
                                               },
                                               nullptr,
+                                              [] { return std::string(); },
                                               &tenants},
                                       std::move(settings));
     static_cast<void>(server->listen(network));

@@ -23,6 +23,11 @@ bool serving(const ServerView& view) {
   return view.hub.replica.serving() || view.read_only;
 }
 
+// Load balancers and `zkServer.sh status` use srvr, stat and isro as readiness probes.
+bool passes_probe(const ServerView& view) {
+  return view.read_only || (view.hub.replica.serving() && view.hub.settings.is_ready());
+}
+
 std::string socket_address(const env::Address& address) {
   const bool bare_v6 = address.host.find(':') != std::string::npos;
   return bare_v6 ? fmt::format("/[{}]:{}", address.host, address.port)
@@ -71,7 +76,7 @@ void connection_line(const Connection& connection, bool brief, Bytes* out) {
 }
 
 void srvr(const ServerView& view, bool with_clients, Listing* listing) {
-  if (!serving(view)) return listing->add_text(Bytes(kNotServing));
+  if (!passes_probe(view)) return listing->add_text(Bytes(kNotServing));
   Bytes text;
   Bytes* const out = &text;
   const ServerStatistics& s = view.hub.statistics;
@@ -123,15 +128,15 @@ void write_ensemble(const ServerView& view, ReplicaId self, std::string_view mem
 void conf(const ServerView& view, Bytes* out) {
   const Settings& settings = view.hub.settings;
   const replica::Status status = view.hub.replica.status();
-  const ProcessFigures process = settings.process_figures ? settings.process_figures() : ProcessFigures{};
   const int client_port = settings.listen.empty() || view.addresses.empty() ? -1 : view.addresses.front().port;
   *out += fmt::format(
       "clientPort={}\nsecureClientPort={}\ndataDir={}\ndataDirSize={}\ndataLogDir={}\ndataLogSize={}\ntickTime={}\n"
       "maxClientCnxns={}\nminSessionTimeout={}\nmaxSessionTimeout={}\nclientPortListenBacklog=-1\n"
       "serverId={}\n",
-      client_port, settings.secure_port, settings.data_directory, process.snapshot_bytes, settings.journal_directory,
-      process.journal_bytes, settings.tick_time_ms, settings.limits.connections_per_address_max,
-      settings.session_timeout_min_ms, settings.session_timeout_max_ms, number_of(status.self));
+      client_port, settings.secure_port, settings.data_directory, status.disk.snapshot_bytes,
+      settings.journal_directory, status.disk.journal_bytes, settings.tick_time_ms,
+      settings.limits.connections_per_address_max, settings.session_timeout_min_ms, settings.session_timeout_max_ms,
+      number_of(status.self));
   if (status.peers.size() <= 1) return;
   const auto members = view.hub.replica.state().get("/zookeeper/config", state::super_identities());
   if (members) write_ensemble(view, status.self, members->data, out);
@@ -221,13 +226,12 @@ void stmk(const ServerView& view, Bytes* out) {
 }
 
 void dirs(const ServerView& view, Bytes* out) {
-  const ProcessFigures process =
-      view.hub.settings.process_figures ? view.hub.settings.process_figures() : ProcessFigures{};
-  *out += fmt::format("datadir_size: {}\nlogdir_size: {}\n", process.snapshot_bytes, process.journal_bytes);
+  const replica::DiskStatus disk = view.hub.replica.status().disk;
+  *out += fmt::format("datadir_size: {}\nlogdir_size: {}\n", disk.snapshot_bytes, disk.journal_bytes);
 }
 
 void isro(const ServerView& view, Bytes* out) {
-  *out += !serving(view) ? "null" : view.read_only ? "ro" : "rw";
+  *out += !passes_probe(view) ? "null" : view.read_only ? "ro" : "rw";
 }
 
 void hash(const ServerView& view, Bytes* out) {

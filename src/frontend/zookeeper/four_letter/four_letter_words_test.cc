@@ -137,7 +137,7 @@ TEST_F(FrontEndTest, ConfIsThatOfAnEnsemble) {
   settings.journal_directory = "/log";
   settings.init_limit = 12;
   settings.sync_limit = 7;
-  settings.process_figures = [] { return ProcessFigures{.snapshot_bytes = 7, .journal_bytes = 8}; };
+  replica.disk = {.journal_bytes = 8, .snapshot_bytes = 7};
   start(settings);
   const std::string alone =
       "secureClientPort=-1\ndataDir=/data\ndataDirSize=7\ndataLogDir=/log\ndataLogSize=8\ntickTime=2000\n"
@@ -159,7 +159,7 @@ TEST_F(FrontEndTest, ConfIsThatOfAnEnsemble) {
 TEST_F(FrontEndTest, ConsDumpDirsEnviHash) {
   Settings settings = all_words();
   settings.environment_lines = [] { return std::vector<std::string>{"os.name=Linux"}; };
-  settings.process_figures = [] { return ProcessFigures{.snapshot_bytes = 7, .journal_bytes = 8}; };
+  replica.disk = {.journal_bytes = 8, .snapshot_bytes = 7};
   start(settings);
   TestClient client = connected();
   client.create("/e", "", wire::CreateMode::ephemeral);

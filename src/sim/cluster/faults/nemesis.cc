@@ -51,7 +51,7 @@ void Nemesis::strike(const Fault& fault) {
     struck = strike_frames(fault);
   } else if (fault.kind <= FaultKind::wall_clock_jump) {
     struck = strike_clock(fault, choice);
-  } else if (fault.kind >= FaultKind::narrow_links) {
+  } else if (fault.kind >= FaultKind::narrow_links && fault.kind <= FaultKind::slow_names) {
     struck = strike_links(fault, choice);
   } else if (fault.kind <= FaultKind::misdirected_write || fault.kind >= FaultKind::disk_slow) {
     struck = strike_disk(fault, choice);

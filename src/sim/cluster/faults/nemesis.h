@@ -24,7 +24,7 @@
 
 namespace conclave::sim {
 
-constexpr size_t kFaultKinds = static_cast<size_t>(FaultKind::slow_names) + 1;
+constexpr size_t kFaultKinds = static_cast<size_t>(FaultKind::delete_files) + 1;
 
 class Nemesis {
  public:

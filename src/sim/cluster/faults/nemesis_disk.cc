@@ -40,6 +40,17 @@ bool Nemesis::strike_disk(const Fault& fault, Random& choice) {
       undo_after(fault.lasting, [&disk] { disk.options().capacity_bytes = DiskOptions().capacity_bytes; });
       return true;
     }
+    case FaultKind::disk_read_only: {
+      may_end_.insert(*id);
+      const DiskFaultId rule = disk.inject({.on = kChangingOperations, .per_million = 1'000'000});
+      undo_after(fault.lasting, [&disk, rule] { disk.remove_fault(rule); });
+      return true;
+    }
+    case FaultKind::delete_files:
+      if (!cell_.up(*id) || cell_.is_witness(*id)) return false;
+      cell_.engine_checks().note_snapshot_removed(*id);
+      for (const FileInfo& file : disk.files()) disk.remove(file.name);
+      return true;
     case FaultKind::bit_rot:
       return rot(*id, fault.amount != 0, choice);
     case FaultKind::misdirected_write:

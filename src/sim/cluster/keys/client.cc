@@ -151,6 +151,8 @@ std::optional<Client::Refusal> Client::refusal_of(const api::Status& status) con
       is_denial(status)) {
     return Refusal::unavailable;
   }
+  const bool disks_fill_up = std::ranges::count(stage_.plan.faults, FaultKind::disk_full, &Fault::kind) > 0;
+  if (disks_fill_up && status == api::status_of(Code::no_space)) return Refusal::unavailable;
   // A replica whose disk has failed ends its calls with "stopped". As after a timeout, they may still take effect.
   if (status != api::status_of(api::Trouble::timed_out) && status != api::status_of(api::Trouble::stopped)) {
     stage_.complain(fmt::format("a call ends with {} \"{}\" (K2)", std::to_underlying(status.code), status.text));

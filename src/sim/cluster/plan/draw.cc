@@ -484,6 +484,7 @@ Plan draw_without_witnesses(uint64_t seed, Profile profile, Duration safety) {
       if (seed % 4 == 0) return with_bad_links(seed % 8 == 0 ? with_repair(drawing.swarm()) : drawing.swarm());
       return seed % 4 == 1 ? plan_with_large_writes(seed, safety) : plan_with_laggard(seed, safety, seed % 4 == 2);
     default:
+      if (profile == Profile::readiness) return plan_with_episodes(seed, safety);
       return profile == Profile::health ? plan_with_lasting_faults(seed, safety) : drawing.standard();
   }
 }

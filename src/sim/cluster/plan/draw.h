@@ -25,6 +25,7 @@ enum class Profile : uint8_t {
   archives,      // as swarm, members or disasters, while the log is archived
   repair,        // as swarm, with spares and automatic repair, under long outages and lost disks
   health,        // the settings that ship, under faults of disks and links that never heal
+  readiness,     // the same settings, with an operator who acts on the health checks
   links,         // slow links with large writes or a replica that catches up, or swarm with bad links and names
   standard,      // five replicas with the settings that ship; faults are drawn. For measuring speed
 };

@@ -58,6 +58,8 @@ constexpr std::array kTypes = {
     FaultType{FaultKind::distant_links, "distant-links"},
     FaultType{FaultKind::drop_large_packets, "drop-large-packets"},
     FaultType{FaultKind::slow_names, "slow-names"},
+    FaultType{FaultKind::disk_read_only, "disk-read-only"},
+    FaultType{FaultKind::delete_files, "delete-files"},
 };
 
 std::string_view next_word(std::string_view& line) {

@@ -80,6 +80,9 @@ enum class FaultKind : uint8_t {
   distant_links,       // Their round trip takes `amount` microseconds longer.
   drop_large_packets,  // They drop what is longer than `amount` bytes.
   slow_names,          // Each look-up of the replica takes `amount` microseconds.
+  // disks
+  disk_read_only,  // Every call that would change the disk fails, for `lasting`.
+  delete_files,    // All files of a replica are deleted while it runs. `lasting` is how long that may be reported.
 };
 
 struct FaultType {

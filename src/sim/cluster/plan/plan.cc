@@ -110,6 +110,7 @@ constexpr std::array kSettings = {
     Setting{"answer-within", &Plan::answer_within, 0, 3600 * kSecond},
     Setting{"steady", &Plan::steady},
     Setting{"health-checks", &Plan::health_checks},
+    Setting{"readiness-checks", &Plan::readiness_checks},
     Setting{"catch-up-checks", &Plan::catch_up_checks},
     Setting{"disaster-at", &Plan::disaster_at, 0, 1'000'000 * kSecond},
     Setting{"backup-at", &Plan::backup_at, 0, 1'000'000 * kSecond},

@@ -145,6 +145,7 @@ struct Plan {
 
   // Replicas measure and probe their disks, and progress and diagnosis are checked while faults last.
   bool health_checks = false;
+  bool readiness_checks = false;
 
   // The time and the bytes that a replica takes to catch up are bounded (catch_up_checks.h).
   bool catch_up_checks = false;

@@ -135,7 +135,7 @@ TEST(Draw, EachSeedHasItsOwnKindsOfFaults) {
     kinds += here.size();
     all.insert(here.begin(), here.end());
   }
-  EXPECT_EQ(all.size(), fault_types().size() - 14) << "all but those of other profiles";
+  EXPECT_EQ(all.size(), fault_types().size() - 16) << "all but those of other profiles";
   EXPECT_GT(kinds / kSeeds, all.size() * 4 / 10);
   EXPECT_LT(kinds / kSeeds, all.size() * 6 / 10);
 }

@@ -83,4 +83,49 @@ Plan plan_with_lasting_faults(uint64_t seed, Duration safety) {
   return plan;
 }
 
+Plan plan_with_episodes(uint64_t seed, Duration safety) {
+  Random random(seed ^ (uint64_t{0x64EE} << 32));
+  const auto seconds = [&random](uint64_t low, uint64_t high) {
+    return Duration::millis(static_cast<int64_t>(random.between(low * 1000, high * 1000)));
+  };
+  Plan plan;
+  take_shipped_times(&plan);
+  plan.seed = static_cast<int64_t>(seed);
+  plan.safety = safety;
+  plan.readiness_checks = true;
+  plan.replicas = random.chance(1, 4) ? 5 : 3;
+  plan.clients = 1;
+  plan.pause_between_operations = Duration::seconds(8);  // A disk that fails must also be found in an idle cell.
+  plan.session_timeout = Duration::seconds(10);
+  plan.data_bytes_max = 8000;
+  if (random.chance(1, 2)) plan.snapshot_entries = 100;
+  constexpr std::array kKinds = {FaultKind::disk_stall,  FaultKind::disk_read_only, FaultKind::isolate,
+                                 FaultKind::one_way_cut, FaultKind::pause,          FaultKind::bridge};
+  for (Duration at = seconds(4, 8); at < safety;) {
+    const auto one = static_cast<uint8_t>(random.between(1, static_cast<uint64_t>(plan.replicas)));
+    Duration lasting = seconds(15, 30);
+    const auto add = [&](FaultKind kind, uint8_t who, Duration time, uint64_t amount = 0) {
+      plan.faults.push_back({at, kind, {who}, time, amount, random.u64() | 1});
+    };
+    const uint64_t episode = random.below(8);
+    if (episode < 2) {
+      lasting = seconds(40, 50);
+      add(FaultKind::narrow_links, one, lasting, random.between(60'000, 200'000));
+      at = at + Duration::millis(1);  // A fault strikes only a replica that runs.
+      add(FaultKind::kill, one, seconds(9, 12));
+    } else if (episode == 2) {
+      lasting = Duration::seconds(65);
+      add(FaultKind::delete_files, one, lasting);
+    } else if (episode == 3) {
+      add(FaultKind::disk_taken, one, lasting);
+    } else {
+      add(kKinds.at(random.below(kKinds.size())), one, lasting);
+      const auto other = static_cast<uint8_t>(one % plan.replicas + 1);
+      if (episode >= 6) add(kKinds.at(random.below(kKinds.size())), other, lasting);
+    }
+    at = at + lasting + seconds(5, 25);
+  }
+  return plan;
+}
+
 }  // namespace conclave::sim

@@ -23,7 +23,7 @@ uint64_t Disk::free_bytes() const {
 
 bool Disk::has_room(const Inode& inode, uint64_t size) {
   const uint64_t now = inode.content.size();
-  if (size <= now || size - now <= free_bytes()) return true;
+  if (size <= now || (size - now <= free_bytes() && used_bytes() + (size - now) <= options_.quota_bytes)) return true;
   record("disk full", now, size);
   return false;
 }

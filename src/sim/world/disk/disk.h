@@ -40,6 +40,7 @@ enum class Crash {
 
 struct DiskOptions {
   uint64_t capacity_bytes = uint64_t{16} << 30;
+  uint64_t quota_bytes = UINT64_MAX;          // Unlike the capacity, it does not show in the free space.
   Duration read_time = Duration::micros(30);  // per call
   Duration write_time = Duration::micros(15);
   Duration sync_time_min = Duration::micros(100);

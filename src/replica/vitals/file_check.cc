@@ -1,0 +1,140 @@
+#include "replica/vitals/file_check.h"
+
+#include <algorithm>
+#include <fmt/format.h>
+#include <memory>
+#include <utility>
+
+#include "base/log.h"
+#include "base/plant.h"
+#include "base/probe.h"
+#include "storage/identity.h"
+#include "storage/segments/journal_format.h"
+
+namespace conclave::replica {
+namespace {
+
+std::string path_of(const storage::LiveSegment& segment) {
+  return fmt::format("{}/{}", storage::kJournalDirectory, storage::segment_name(segment.number));
+}
+
+bool is_missing(const auto& result) {
+  return !result && result.error().kind == ErrorKind::not_found;
+}
+
+}  // namespace
+
+FileCheck::FileCheck(const env::World& world, const Options& options, storage::SnapshotStore& store,
+                     SnapshotKeeper& keeper, Driver& driver, Roster& roster,
+                     std::function<void(const Error&)> on_failure)
+    : world_(world),
+      options_(options),
+      store_(store),
+      keeper_(keeper),
+      driver_(driver),
+      roster_(roster),
+      on_failure_(std::move(on_failure)),
+      next_run_(world.clock.now()) {}
+
+void FileCheck::run() {
+  if (options_.disk_check_interval == Duration{0} || CONCLAVE_PLANT(deleted_files_unnoticed)) return;
+  if (!options_.consensus.witness && snapshot_goal_ && driver_.applied() >= *snapshot_goal_ && !keeper_.busy() &&
+      !keeper_.waits_after_failure()) {
+    snapshot_goal_.reset();
+    keeper_.begin_now({});
+  }
+  if (world_.clock.now() < next_run_) return;
+  next_run_ = world_.clock.now() + options_.disk_check_interval * 2;
+  if (!is_checking_snapshot_) check_snapshot();
+  if (!is_checking_journal_) check_journal();
+}
+
+std::string FileCheck::loss() const {
+  return world_.clock.now() < reported_until_ ? loss_ : std::string();
+}
+
+void FileCheck::check_journal() {
+  storage::JournalExtent extent = driver_.journal().extent();
+  if (extent.segments.back().first_sequence >= extent.end_sequence) return;  // Its file is being put in place.
+  is_checking_journal_ = true;
+  const auto listing = std::make_shared<Listing>();
+  Task look = [&files = world_.journal_files, newest = path_of(extent.segments.back()), listing] {
+    listing->lock = files.lock();
+    listing->names = files.list(storage::kJournalDirectory);
+    const auto file = files.open(newest, env::Files::Open::read_only);
+    if (const auto size = file ? (*file)->size() : std::unexpected(file.error())) listing->newest_size = *size;
+  };
+  world_.journal_worker.submit(std::move(look), alive_.guard([this, segments = std::move(extent.segments), listing] {
+    is_checking_journal_ = false;
+    repair_journal(segments, *listing);
+  }));
+}
+
+void FileCheck::repair_journal(const std::vector<storage::LiveSegment>& segments, const Listing& listing) {
+  if (is_missing(listing.lock)) {
+    note_loss(listing.lock.error().message);
+  } else if (!listing.lock || (!listing.names && !is_missing(listing.names))) {
+    return;  // The probe of the disk reports errors.
+  }
+  const auto has = [&listing](const std::string& name) {
+    return listing.names && std::ranges::binary_search(*listing.names, name);
+  };
+  Index last;
+  std::optional<Index> lost_through;
+  for (const storage::LiveSegment& segment : segments) {
+    last = std::max(last, segment.last);
+    const bool is_newest = &segment == &segments.back();
+    const bool is_truncated = is_newest && listing.newest_size.value_or(UINT64_MAX) < segment.size;
+    if (has(storage::segment_name(segment.number)) && !is_truncated) continue;
+    if (!lost_through) note_loss(path_of(segment) + " was deleted or truncated");
+    lost_through = last;
+    if (is_newest) driver_.journal().begin_new_segment();
+  }
+  if (lost_through && (lacks_snapshot_ || keeper_.newest() < *lost_through))
+    return replace_with_snapshot(*lost_through);
+  if (lost_through) return driver_.journal().release(*lost_through);
+  if (has(storage::kIdentityName)) return;
+  note_loss(fmt::format("{}/{} was deleted", storage::kJournalDirectory, storage::kIdentityName));
+  if (!lacks_snapshot_) roster_.save_identity([] {});
+}
+
+// The store forgets a file that it finds missing.
+void FileCheck::check_snapshot() {
+  const auto finish = [this](bool is_truncated) {
+    is_checking_snapshot_ = false;
+    const Index on_disk = store_.list().empty() ? Index() : store_.list().front().meta.index;
+    lacks_snapshot_ = is_truncated || on_disk < keeper_.newest();
+    if (!lacks_snapshot_) return;
+    note_loss("the newest snapshot was deleted or truncated");
+    replace_with_snapshot(Index());
+  };
+  is_checking_snapshot_ = true;
+  const auto lock = std::make_shared<Result<>>();
+  world_.snapshot_worker.submit(
+      [&files = world_.files, is_separate = &world_.files != &world_.journal_files, lock] {
+        if (is_separate) *lock = files.lock();
+      },
+      alive_.guard([this, lock, finish] {
+        if (is_missing(*lock)) note_loss(lock->error().message);
+        if (store_.list().empty()) return finish(false);
+        const storage::SnapshotFile& newest = store_.list().front();
+        store_.read(newest, std::max<uint64_t>(newest.size, 1) - 1, 1,
+                    alive_.guard([finish](const Result<Bytes>& last) { finish(last && last->empty()); }));
+      }));
+}
+
+void FileCheck::replace_with_snapshot(Index at_least) {
+  if (!keeper_.busy()) snapshot_goal_ = std::max(snapshot_goal_.value_or(Index()), at_least);
+}
+
+void FileCheck::note_loss(std::string what) {
+  CONCLAVE_PROBE("replica.files-deleted");
+  if (options_.consensus.witness) return on_failure_({ErrorKind::io, std::move(what)});
+  if (loss().empty()) {
+    log::error("health", "files of this replica are missing; writing them again from memory", {{"reason", what}});
+    loss_ = std::move(what);
+  }
+  reported_until_ = world_.clock.now() + kReportedFor;
+}
+
+}  // namespace conclave::replica

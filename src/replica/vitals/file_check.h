@@ -1,0 +1,68 @@
+// Notices that somebody has deleted files that a restart would need, and writes them again from memory. A process can
+// go on writing to a deleted file without an error. Loop thread only; all disk calls run on the workers.
+//
+// The journal first continues in a new segment, then a snapshot replaces the lost entries, and the identity comes last.
+// A crash in between therefore leaves a directory on which the replica refuses to start, or abstains.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/alive.h"
+#include "env/world.h"
+#include "replica/log/driver.h"
+#include "replica/log/snapshot_keeper.h"
+#include "replica/members/roster.h"
+#include "replica/options.h"
+
+namespace conclave::replica {
+
+class FileCheck {
+ public:
+  // Whatever has deleted the files may not have finished, so the loss is reported for this long after the repair.
+  static constexpr Duration kReportedFor = Duration::seconds(60);
+
+  // `on_failure` is called if a witness has lost files. It has no state from which to write them again.
+  FileCheck(const env::World& world, const Options& options, storage::SnapshotStore& store, SnapshotKeeper& keeper,
+            Driver& driver, Roster& roster, std::function<void(const Error&)> on_failure);
+
+  // Call it regularly, but not while the state is being replaced.
+  void run();
+  // Describes the last loss, or returns an empty text.
+  std::string loss() const;
+
+ private:
+  struct Listing {
+    Result<> lock;
+    Result<std::vector<std::string>> names;
+    std::optional<uint64_t> newest_size;  // of the newest segment
+  };
+
+  void check_journal();
+  void repair_journal(const std::vector<storage::LiveSegment>& segments, const Listing& listing);
+  void check_snapshot();
+  void replace_with_snapshot(Index at_least);
+  void note_loss(std::string what);
+
+  const env::World& world_;
+  const Options& options_;
+  storage::SnapshotStore& store_;
+  SnapshotKeeper& keeper_;
+  Driver& driver_;
+  Roster& roster_;
+  const std::function<void(const Error&)> on_failure_;
+
+  Instant next_run_;
+  bool is_checking_journal_ = false;
+  bool is_checking_snapshot_ = false;
+  bool lacks_snapshot_ = false;
+  std::optional<Index> snapshot_goal_;  // A snapshot is to begin when this much is applied.
+  std::string loss_;
+  Instant reported_until_{0};
+  Alive alive_;
+};
+
+}  // namespace conclave::replica
