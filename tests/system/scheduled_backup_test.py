@@ -11,7 +11,9 @@ import functools
 import itertools
 import os
 import random
+import re
 import shutil
+import subprocess
 import sys
 import threading
 import time
@@ -21,7 +23,7 @@ from kazoo.exceptions import BadVersionError, KazooException
 from harness.cases import expect, options, run_cases
 from harness.cell import wait_for
 from harness.commands import incarnation_in, run
-from harness.kazoo_clients import Kazoo
+from harness.kazoo_clients import Kazoo, started
 from harness.keys_cell import DEADLINE_S, KeysCell
 from harness.superuser import AS_SUPER, SUPER_DIGEST
 from harness.timing import expect_within
@@ -149,7 +151,7 @@ def without_file_locks():
 
 
 def damaged_archive():
-    """No backup is deleted until another one is good, and the cell gets there by itself."""
+    """It is reported and replaced, and does not prevent the next backup."""
     with BackedUpCell(replicas=1, interval_s=5, keep=1) as cell:
         cell.start()
         cell.wait_open()
@@ -166,7 +168,7 @@ def damaged_archive():
             had_backups = cell.stored("backup")
             return "the scheduled backup failed" in run("status", cell.hosts(), code=None).stdout and had_backups
 
-        expect(wait_for(fails, DEADLINE_S, cell.describe, 0.1) == [good], "the good backup was replaced")
+        run("backup", "verify", wait_for(fails, DEADLINE_S, cell.describe, 0.1)[-1])
         expect("a new archive was started" in cell.logs(), cell.describe)
         expect((good.parent / "GAP").exists(), "the lost times are not reported as a gap")
         run("backup", "verify", cell.wait_for_backup())
@@ -224,6 +226,46 @@ def long_log():
             for archive in cell.stored("archive"):
                 shutil.rmtree(archive)
         wait_for((backup.parent / "GAP").exists, DEADLINE_S, "the deleted archives are reported as a gap")
+
+
+def large_state():
+    """The data compresses well, and takes more than half of the memory."""
+    with BackedUpCell(replicas=1, interval_s=3600) as cell:
+        backups = cell.directory / "backups"
+        cell.settings |= {"conclave.memory.bytes": 256 << 20, "conclave.memory.tree_bytes_max": 180 << 20,
+                          "snapCount": None, "conclave.storage.snapshot_share_percent": None, "snapSizeLimitInKb": 1024}
+        cell.configure(cell.replicas[1])
+        cell.start()
+        cell.wait_open()
+        first, = wait_for(lambda: cell.stored("backup"), DEADLINE_S, cell.describe)
+        with started(Kazoo(cell.hosts())) as client:
+            for number in range(300):
+                client.create(f"/t/{number}", os.urandom(10_000).ljust(500_000), makepath=True)
+            cell.api().put(b"key", b"value")
+            wanted = {name: client.get(f"/t/{name}")[0] for name in client.get_children("/t")}, {"key": b"value"}
+
+        def idle_rounds(count):
+            for _ in range(count):
+                before = first.with_name("ARCHIVED").stat().st_mtime_ns
+                wait_for(lambda: first.with_name("ARCHIVED").stat().st_mtime_ns != before, DEADLINE_S, cell.describe)
+            return cell.stored("archive")
+
+        expect(idle_rounds(4) == idle_rounds(4), "an idle cell begins new archives")
+        for command in (("save", cell.directory / "own.backup", "--from", cell.replicas[1].data_dir),
+                        ("verify", cell.directory / "own.backup"), ("verify", backups)):
+            with subprocess.Popen([cell.binary, "backup", *command], stdout=subprocess.DEVNULL) as process:
+                peak_kib = 0
+                while process.poll() is None:
+                    with contextlib.suppress(OSError, TypeError), open(f"/proc/{process.pid}/status") as status:
+                        peak_kib = int(re.search(r"VmHWM:\s*(\d+)", status.read())[1])
+                expect(process.returncode == 0 and peak_kib < 100 << 10, f"{command} took {peak_kib} KiB, or failed")
+        cell.stop()
+        cell.settings["conclave.backup.interval_ms"] = 1000
+        cell.configure(cell.replicas[1])
+        cell.start()
+        cell.wait_for_backup()
+        cell.stop()
+        expect(restored(cell.stored("backup")[-1]) == restored(cell.directory / "own.backup") == wanted, "other data")
 
 
 class Client(threading.Thread):
@@ -331,7 +373,7 @@ def under_faults(seconds, points, seed):
 
 def main():
     cases = {case.__name__: case for case in (retention, damaged_archive, cut_backup_and_lower_keep, long_log,
-                                              newest_state, without_file_locks)}
+                                              newest_state, without_file_locks, large_state)}
     parser = options([*cases, "under_faults"], __doc__)
     parser.add_argument("--seconds", type=int, default=15, help="of faults (%(default)s)")
     parser.add_argument("--points", type=int, default=4, help="random times to restore (%(default)s)")

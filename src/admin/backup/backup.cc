@@ -7,6 +7,7 @@
 #include <fmt/ranges.h>
 #include <optional>
 #include <string_view>
+#include <type_traits>
 #include <utility>
 
 #include "admin/backup/beside.h"
@@ -16,7 +17,7 @@
 #include "admin/backup/progress.h"
 #include "admin/backup/scheduled/newest.h"
 #include "admin/backup/scheduled/retention.h"
-#include "admin/backup/source/source.h"
+#include "admin/backup/source/fresh_snapshot.h"
 #include "admin/backup/staleness.h"
 #include "base/codec/text.h"
 #include "base/crypto/cell_uid.h"
@@ -25,7 +26,6 @@
 #include "cli/command/print_text.h"
 #include "os/clock.h"
 #include "os/log/log_line.h"
-#include "state/keys/keyspace.h"
 #include "storage/inspect.h"
 
 namespace conclave::cli {
@@ -52,7 +52,9 @@ Result<Place> find(const std::string& file) {
   return Place{.files = *std::move(files), .name = full.filename().string()};
 }
 
-Result<storage::SnapshotMeta> load(const std::string& file, state::Service& service) {
+// Calls `read(files, name)` if the file is a backup.
+template <class Read>
+auto read_backup(const std::string& file, const Read& read) -> std::invoke_result_t<Read, env::Files&, std::string> {
   const auto place = find(file);
   if (!place) return std::unexpected(place.error());
   if (const auto meta = storage::read_snapshot_meta(*place->files, place->name); !meta) {
@@ -60,9 +62,9 @@ Result<storage::SnapshotMeta> load(const std::string& file, state::Service& serv
     return fail(meta.error().kind,
                 file + ": " + (is_other ? "the file is not a backup, or its header is damaged" : meta.error().message));
   }
-  auto meta = backup::load_state(*place->files, place->name, service);
-  if (!meta) return fail(meta.error().kind, file + ": damaged: " + meta.error().message);
-  return meta;
+  auto state = read(*place->files, place->name);
+  if (!state) return fail(state.error().kind, file + ": damaged: " + state.error().message);
+  return state;
 }
 
 // What every command says of a backup in JSON.
@@ -110,6 +112,41 @@ Result<backup::HeldState> read_until(const Source& source, const backup::Extent&
           held.error().message, text, spans_text(*history)));
 }
 
+Result<> check_current(const Source& source, const SavedState& state, const SaveOptions& options) {
+  std::error_code ignored;
+  auto why = why_stale(source, state, fs::absolute(options.file, ignored).parent_path().string());
+  if (why && !options.force) {
+    return fail(
+        ErrorKind::unavailable,
+        *why + ". Nothing was saved. Back up a current member of the cell, or use --force to save this old state");
+  }
+  if (state.at.index == Index()) return fail(ErrorKind::not_found, options.from + ": this replica has no data yet");
+  if (!why) why = why_maybe_stale(source);
+  if (why) print_error("conclave backup save: warning: {}\n", *why);
+  return {};
+}
+
+void print_saved(const SaveOptions& options, const storage::SnapshotMeta& meta, uint64_t bytes,
+                 const std::string& contents, int64_t last_time_ms) {
+  if (options.json) return fmt::print("{{{}}}\n", meta_json(options.file, meta, bytes));
+  fmt::print("saved {}: {} at transaction {:#x} of {}, {} bytes\n", options.file, contents, meta.zxid.value,
+             os::format_utc(last_time_ms), bytes);
+}
+
+Result<> save_by_snapshot(const Source& source, const SaveOptions& options, Beside& beside) {
+  const auto identity = backup::read_identity(source.journal());
+  if (!identity) return fail(ErrorKind::unsupported, identity.error().message);
+  const auto state = save_fresh_snapshot(source, beside.directory(), "state", [] {});
+  if (!state) return std::unexpected(state.error());
+  const auto& [meta, bytes, summary] = *state;
+  if (auto current = check_current(source, {meta, identity->replica, summary.membership}, options); !current) {
+    return current;
+  }
+  if (auto done = beside.finish(beside.directory() + "/state"); !done) return done;
+  print_saved(options, meta, bytes, contents_text(summary), summary.last_time_ms);
+  return {};
+}
+
 Result<backup::HeldState> read_newest(const Source& source, const SaveOptions& options) {
   auto held = source.read({});
   if (!held) return held;
@@ -119,16 +156,8 @@ Result<backup::HeldState> read_newest(const Source& source, const SaveOptions& o
         fmt::format("{}: log entry {} is damaged or was already discarded. Take the backup from another replica",
                     options.from, held->at.index.next().value));
   }
-  std::error_code ignored;
-  auto why = why_stale(source, *held, fs::absolute(options.file, ignored).parent_path().string());
-  if (why && !options.force) {
-    return fail(
-        ErrorKind::unavailable,
-        *why + ". Nothing was saved. Back up a current member of the cell, or use --force to save this old state");
-  }
-  if (held->at.index == Index()) return fail(ErrorKind::not_found, options.from + ": this replica has no data yet");
-  if (!why) why = why_maybe_stale(source);
-  if (why) print_error("conclave backup save: warning: {}\n", *why);
+  const auto current = check_current(source, {held->at, held->replica, held->service->membership()}, options);
+  if (!current) return std::unexpected(current.error());
   return held;
 }
 
@@ -141,6 +170,14 @@ Result<> save_from_directory(const SaveOptions& options) {
   if (!source) return std::unexpected(source.error());
   if (!backup::is_data_directory(source->journal())) source->unlock();  // an archive may grow while it is read
   source->yield_to_replica();
+  // The machine may not have the memory for a second copy of a running replica's state.
+  if (options.until.empty() && source->in_use() && backup::is_data_directory(source->journal()) &&
+      !backup::has_small_state(source->data(), source->journal())) {
+    auto saved = save_by_snapshot(*source, options, *beside);
+    if (saved || saved.error().kind != ErrorKind::unsupported) return saved;
+    print_error("conclave backup save: warning: {}. Replaying its log, which needs as much memory as the replica\n",
+                saved.error().message);
+  }
   auto held = options.until.empty() ? read_newest(*source, options) : read_until(*source, *moment, options.until);
   if (!held) return std::unexpected(held.error());
   auto files = os::Files::open_directory(beside->directory());
@@ -149,12 +186,7 @@ Result<> save_from_directory(const SaveOptions& options) {
   const auto written = backup::write_state(**files, "state", held->at, *held->service, ProgressLines("writing"));
   if (!written) return std::unexpected(written.error());
   if (auto done = beside->finish(beside->directory() + "/state/" + written->name); !done) return done;
-  if (options.json) {
-    fmt::print("{{{}}}\n", meta_json(options.file, held->at, written->size));
-    return {};
-  }
-  fmt::print("saved {}: {} at transaction {:#x} of {}, {} bytes\n", options.file, contents_text(*held->service),
-             held->at.zxid.value, os::format_utc(held->service->last_time_ms()), written->size);
+  print_saved(options, held->at, written->size, contents_text(*held->service), held->service->last_time_ms());
   return {};
 }
 
@@ -162,7 +194,7 @@ Result<> save_from_directory(const SaveOptions& options) {
 Result<std::string> path_to_verify(const std::string& given) {
   std::error_code error;
   if (!fs::is_directory(given, error) || fs::exists(fs::path(given) / storage::kJournalDirectory, error)) return given;
-  const auto newest = read_newest_state(given);
+  const auto newest = find_newest_state(given);
   if (!newest && newest.error().kind == ErrorKind::not_found) return given;
   if (!newest) return std::unexpected(newest.error());
   if (!newest->damage.empty()) return fail(ErrorKind::corrupt, fmt::format("{}", fmt::join(newest->damage, "\n")));
@@ -172,20 +204,17 @@ Result<std::string> path_to_verify(const std::string& given) {
 Result<> verify(const std::string& file, bool json) {
   std::error_code error;
   if (fs::is_directory(file, error)) return verify_history(file, json);
-  state::Service service;
-  const auto meta = load(file, service);
-  if (!meta) return std::unexpected(meta.error());
-  const std::string cell = uid_text(cell_uid(meta->cell, service.cell_secret()));
+  const auto state = read_backup(file, backup::verify_state);
+  if (!state) return std::unexpected(state.error());
+  const auto& [meta, bytes, summary] = *state;
+  const std::string cell = uid_text(cell_uid(meta.cell, summary.cell_secret));
   if (json) {
-    const keys::Keyspace& keyspace = service.keyspace();
-    fmt::print("{{{},\"nodes\":{},\"sessions\":{}{},\"cell_identity\":\"{}\"}}\n",
-               meta_json(file, *meta, fs::file_size(file, error)), service.node_count(), service.session_count(),
-               keyspace.is_open() ? fmt::format(",\"keys\":{}", keyspace.key_count()) : "", cell);
+    fmt::print("{{{},\"nodes\":{},\"sessions\":{}{},\"cell_identity\":\"{}\"}}\n", meta_json(file, meta, bytes),
+               summary.nodes, summary.sessions, summary.keys ? fmt::format(",\"keys\":{}", *summary.keys) : "", cell);
     return {};
   }
-  fmt::print("{} is whole: {} and {} sessions at transaction {:#x} of {}, taken {}\n", file, contents_text(service),
-             service.session_count(), meta->zxid.value, os::format_utc(service.last_time_ms()),
-             os::format_utc(meta->taken_ms));
+  fmt::print("{} is whole: {} and {} sessions at transaction {:#x} of {}, taken {}\n", file, contents_text(summary),
+             summary.sessions, meta.zxid.value, os::format_utc(summary.last_time_ms), os::format_utc(meta.taken_ms));
   fmt::print("cell identity: {}\n", cell);
   return {};
 }
@@ -239,9 +268,11 @@ Result<> list(const std::string& directory, bool json) {
 }
 
 Result<> restore_newest(const RestoreOptions& options, const WantedCell& wanted) {
-  const auto newest = read_newest_state(options.file);
+  const auto newest = find_newest_state(options.file);
   if (!newest) return std::unexpected(newest.error());
-  const backup::HeldState& held = newest->held;
+  const auto loaded = newest->load();
+  if (!loaded) return std::unexpected(loaded.error());
+  const backup::HeldState& held = *loaded;
   const std::string point =
       fmt::format("{} (transaction {:#x})", os::format_utc(held.service->last_time_ms()), held.at.zxid.value);
   if (!newest->damage.empty() && !options.force) {
@@ -266,7 +297,9 @@ Result<> restore(const RestoreOptions& options) {
   }
   if (std::error_code error; fs::is_directory(options.file, error)) return restore_newest(options, wanted);
   state::Service service;
-  const auto meta = load(options.file, service);
+  const auto meta = read_backup(options.file, [&service](env::Files& files, const std::string& name) {
+    return backup::load_state(files, name, service);
+  });
   if (!meta) return std::unexpected(meta.error());
   print_note("{}: {} at transaction {:#x} of {}\n", options.file, contents_text(service), meta->zxid.value,
              os::format_utc(service.last_time_ms()));

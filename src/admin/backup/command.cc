@@ -100,7 +100,7 @@ void add_scheduled(CommandLine* backup) {
   add("--replica", options->replica);
   add("--log-bytes-max", options->log_bytes_max);
   add("--own-backup", options->own_backup);
-  add("--state", options->state);
+  command->add_flag("--may-back-up", options->may_back_up, "set by the server")->hidden();
   add("--parent", options->parent);
   command->example = "--help";
   command->run = [=] { return run_scheduled_round(*options); };

@@ -112,8 +112,8 @@ Result<> fetch(const env::Address& server, SessionAccess& access, env::File& fil
   }
 }
 
-Result<storage::SnapshotTotals> download_from(const env::Address& server, const RunningCell& cell, os::Files& files,
-                                              const std::string& name) {
+Result<backup::VerifiedState> download_from(const env::Address& server, const RunningCell& cell, os::Files& files,
+                                            const std::string& name) {
   client::Options options;
   options.is_operator = true;
   options.servers = {server};
@@ -135,7 +135,7 @@ Result<storage::SnapshotTotals> download_from(const env::Address& server, const 
   if (!file) return std::unexpected(file.error());
   if (auto fetched = fetch(server, **access, **file); !fetched) return std::unexpected(fetched.error());
   access->reset();
-  auto totals = storage::read_snapshot(files, name, storage::AtBadChunk::stop, [](const auto&) { return Result<>(); });
+  auto totals = backup::verify_state(files, name);
   if (!totals) return download_error(server, "the downloaded backup is damaged: " + totals.error().message);
   return totals;
 }

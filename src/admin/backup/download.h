@@ -4,12 +4,12 @@
 #include <string>
 #include <vector>
 
+#include "admin/backup/core/held_state.h"
 #include "admin/session/cell_network.h"
 #include "admin/session/report.h"
 #include "base/result.h"
 #include "env/network.h"
 #include "os/files/files.h"
-#include "storage/snapshots/snapshot_reader.h"
 
 namespace conclave::cli {
 
@@ -21,7 +21,7 @@ struct RunningCell {
 
 struct Download {
   env::Address server;  // who gave it
-  storage::SnapshotTotals file;
+  backup::VerifiedState file;
 };
 
 // Writes a backup into the file `name`, from one of the servers: a follower if there is one, and the next when one

@@ -70,18 +70,17 @@ Result<> verify_history(const std::string& directory, bool json) {
   if (!history->complete) problems.emplace_back("the log has a gap, and the entries after it cannot be restored");
   if (history->spans.empty()) problems.emplace_back("there is no transaction that can be restored");
   std::string contents;
-  CellUid cell;
-  if (problems.empty()) {
+  const CellUid cell = problems.empty() ? cell_uid(history->cell, history->cell_secret) : CellUid();
+  if (problems.empty() && backup::has_small_state(source->data(), source->journal())) {
     const auto newest = source->read_at({.zxid_max = history->spans.back().last});
     if (!newest) return std::unexpected(newest.error());
-    contents = contents_text(*newest->service);
-    cell = cell_uid(newest->at.cell, newest->service->cell_secret());
+    contents = fmt::format(", with {} at its end", contents_text(*newest->service));
   }
   if (json) {
     print_history_json(directory, *history, problems, cell);
   } else if (problems.empty()) {
-    fmt::print("{} is whole, with {} at its end (cell identity: {}). It can restore:\n{}\n", directory, contents,
-               uid_text(cell), spans_text(*history));
+    fmt::print("{} is whole{} (cell identity: {}). It can restore:\n{}\n", directory, contents, uid_text(cell),
+               spans_text(*history));
   } else {
     fmt::print("{} is damaged or incomplete. It can restore:\n{}\n", directory, spans_text(*history));
   }

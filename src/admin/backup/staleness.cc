@@ -37,8 +37,7 @@ std::optional<std::string> running_successor(const std::filesystem::path& direct
   return std::nullopt;
 }
 
-std::optional<std::string> why_unchanged(const Source& source, const backup::HeldState& held,
-                                         const std::string& backups) {
+std::optional<std::string> why_unchanged(const Source& source, const SavedState& state, const std::string& backups) {
   const auto files = open_existing_directory(backups);
   if (!files) return std::nullopt;
   const int64_t now_ms = os::Clock().wall_ms();
@@ -46,7 +45,8 @@ std::optional<std::string> why_unchanged(const Source& source, const backup::Hel
     std::error_code ignored;
     if (!std::filesystem::is_regular_file(std::filesystem::path(backups) / name, ignored)) continue;
     const auto saved = storage::read_snapshot_meta(**files, name);
-    if (!saved || saved->cell != held.at.cell || saved->index != held.at.index || saved->zxid != held.at.zxid) continue;
+    if (!saved || saved->cell != state.at.cell || saved->index != state.at.index || saved->zxid != state.at.zxid)
+      continue;
     if (now_ms - saved->taken_ms < kUnchangedMsMax) continue;
     return fmt::format(
         "no replica is running on {}, and the data in that directory has not changed since the backup {} taken at {}",
@@ -72,12 +72,12 @@ std::optional<std::string> why_replaced(const Source& source) {
       source.directory(), *successor);
 }
 
-std::optional<std::string> why_stale(const Source& source, const backup::HeldState& held, const std::string& backups) {
+std::optional<std::string> why_stale(const Source& source, const SavedState& state, const std::string& backups) {
   if (!backup::is_data_directory(source.journal())) return std::nullopt;
   if (auto why = why_replaced(source)) return why;
-  const auto members = consensus::decode_membership(held.service->membership());  // an error: the founders
-  if (members && members->membership.find(held.replica) == nullptr) return removed_replica_text(source);
-  return source.in_use() ? std::nullopt : why_unchanged(source, held, backups);
+  const auto members = consensus::decode_membership(state.membership);  // an error: the founders
+  if (members && members->membership.find(state.replica) == nullptr) return removed_replica_text(source);
+  return source.in_use() ? std::nullopt : why_unchanged(source, state, backups);
 }
 
 std::optional<std::string> why_maybe_stale(const Source& source) {

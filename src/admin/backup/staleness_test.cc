@@ -27,7 +27,7 @@ TEST(StalenessTest, AStoppedReplicaIsStaleOnceItsStateWasSavedLongAgo) {
     meta.index = index;
     meta.taken_ms = clock.wall_ms() - age_ms;
     EXPECT_TRUE(backup::write_state(*files, "backups", meta, service, {}));
-    return why_stale(source, held, data.path() + "/backups").has_value();
+    return why_stale(source, {held.at, held.replica, {}}, data.path() + "/backups").has_value();
   };
 
   EXPECT_TRUE(why_maybe_stale(source));

@@ -9,7 +9,6 @@
 #include "base/log.h"
 #include "base/printing/printable.h"
 #include "replica/vitals/report.h"
-#include "state/keys/keyspace.h"
 
 namespace conclave::server {
 namespace {
@@ -22,12 +21,14 @@ constexpr Duration kRetryPauseMax = Duration::seconds(300);
 }  // namespace
 
 void BackupPart::begin() {
+  if (!replica_.replica().status().witness) requests_.emplace(world_.env(), replica_.replica());
   if (!settings_.directory.empty()) schedule(kPoll);
 }
 
 void BackupPart::stop() {
   world_.loop().cancel(timer_);
   round_.reset();
+  requests_.reset();
 }
 
 void BackupPart::schedule(Duration delay) {
@@ -71,22 +72,14 @@ std::vector<std::string> BackupPart::arguments() {
     words.push_back("--own-backup=" + own_backup_);
   }
   if (!own_.journal_directory.empty()) words.push_back("--journal=" + own_.journal_directory);
-  // In the middle of a large transaction, the digest is that of no zxid.
-  if (world_.env().clock.now() < retry_at_ || state.is_applying()) return words;
-  if (has_memory_for_backup()) {
-    words.push_back(fmt::format("--state={:x}:{:x}", state.last_zxid().value, state.digest()));
+  if (world_.env().clock.now() < retry_at_) return words;
+  const replica::DigestStatus::Verdict verdict = replica_.replica().status().digests.verdict;
+  if (verdict != replica::DigestStatus::Verdict::disputed && verdict != replica::DigestStatus::Verdict::differs) {
+    words.emplace_back("--may-back-up");
   } else if (archived_ms_ != 0 && world_.env().clock.wall_ms() - backup_ms_ >= settings_.interval.ms()) {
-    on_backup_failed(fmt::format("verifying a backup needs {} MiB of free memory: add memory, or raise memory.bytes",
-                                 state.memory_bytes() >> 20));
+    on_backup_failed("the state of this replica differs from that of another replica; run conclave doctor");
   }
   return words;
-}
-
-// In a container, running out of memory could kill the replica together with the round.
-bool BackupPart::has_memory_for_backup() const {
-  const env::Memory& memory = world_.loop().memory();
-  const size_t needed = memory.total() + memory.limits().unaccounted + replica_.replica().state().memory_bytes();
-  return memory.limits().total == 0 || needed <= memory.limits().total;
 }
 
 void BackupPart::on_done(const Result<std::string>& output) {

@@ -4,12 +4,14 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "os/world.h"
 #include "server/backup/round.h"
 #include "server/backup/settings.h"
+#include "server/backup/snapshot_requests.h"
 #include "server/part.h"
 #include "server/replica/part.h"
 
@@ -36,7 +38,6 @@ class BackupPart final : public Part {
   void run();
   bool is_due() const;
   std::vector<std::string> arguments();
-  bool has_memory_for_backup() const;
   void on_done(const Result<std::string>& output);
   void on_backup_failed(std::string_view why);
   void note(std::string_view why, std::string* problem);
@@ -47,6 +48,7 @@ class BackupPart final : public Part {
   ReplicaPart& replica_;
   env::TimerId timer_ = 0;  // starts the next round, or kills the running one
   std::unique_ptr<BackupRound> round_;
+  std::optional<SnapshotRequests> requests_;  // They also come from `backup save --from`.
   int64_t backup_ms_ = 0;    // the time of the newest backup in the directory, whichever replica took it
   int64_t archived_ms_ = 0;  // likewise, of the last update of the archive
   int64_t gap_ms_ = 0;       // and of its last gap

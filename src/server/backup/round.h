@@ -1,5 +1,5 @@
-// One run of `conclave backup scheduled` as a child of the server. A process of its own keeps a hanging file system and
-// the memory for verifying a backup away from the replica (ADR 31). Loop thread only.
+// One run of `conclave backup scheduled` as a child of the server. A process of its own keeps a hanging file system
+// away from the replica (ADR 31). Loop thread only.
 #pragma once
 
 #include <functional>

@@ -260,12 +260,9 @@ void Keyspace::add_to_history(Version* version) {
   census_.logged(*version, end_of_changes());
   history_.push_back({version, totals_});
   bytes_ += kHistoryEntryBytes;
-  totals_.digest += version->digest();
-  uint64_t bytes = kHistoryEntryBytes;
-  if (const Version* const replaced = existing(version->previous)) {
-    totals_.digest += 3 * replaced->put().digest;
-    bytes += version_bytes(*replaced);
-  }
+  const Version* const replaced = existing(version->previous);
+  totals_.digest += history_digest(version->digest(), replaced == nullptr ? 0 : replaced->put().digest);
+  uint64_t bytes = kHistoryEntryBytes + (replaced == nullptr ? 0 : version_bytes(*replaced));
   if (version->is_deletion()) {
     bytes += version_bytes(*version) + key_bytes(version->key->size);
     deleted_ += bytes;
@@ -389,14 +386,17 @@ uint64_t Keyspace::digest_of(int64_t lease, int64_t ttl_seconds) {
 }
 
 uint64_t Keyspace::digest() const {
-  if (!open_) return 0;
   const Sums sums = partial_ ? partial_->sums : Sums{live_digest_, totals_.digest};
+  return digest_with(sums.live, sums.history - totals_at(first_kept_).digest);
+}
+
+uint64_t Keyspace::digest_with(uint64_t of_live_keys, uint64_t of_history) const {
+  if (!open_) return 0;
   uint64_t urls = 0;
   for (const auto& [member, url] : urls_) urls += xxh3_64(url, member);
   const int64_t compacted = CONCLAVE_PLANT(snapshot_forgets_mark) ? 0 : compacted_;
-  return digest_of_words({static_cast<uint64_t>(revision_), static_cast<uint64_t>(compacted), sums.live,
-                          sums.history - totals_at(first_kept_).digest, leases_digest_ + checkpoints_digest_,
-                          users_.digest(), urls});
+  return digest_of_words({static_cast<uint64_t>(revision_), static_cast<uint64_t>(compacted), of_live_keys, of_history,
+                          leases_digest_ + checkpoints_digest_, users_.digest(), urls});
 }
 
 uint64_t room_in(const Keyspace& keyspace, uint64_t state_bytes, uint64_t proposed, uint64_t bytes_max) {

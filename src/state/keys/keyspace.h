@@ -220,6 +220,7 @@ class Keyspace {
   // `ttl_seconds` is 0 if the lease is new.
   void tell_lease_walks(int64_t lease, int64_t ttl_seconds);
   static uint64_t digest_of(int64_t lease, int64_t ttl_seconds);
+  uint64_t digest_with(uint64_t of_live_keys, uint64_t of_history) const;
 
   bool open_ = false;
   int64_t revision_ = 1;

@@ -25,6 +25,11 @@ struct Entry {
   }
 };
 
+// What a version adds to the digest of the history. `of_replaced` is 0 if the key did not exist.
+constexpr uint64_t history_digest(uint64_t of_version, uint64_t of_replaced) {
+  return of_version + 3 * of_replaced;
+}
+
 // A point in the history: after a revision, or after its first few writes.
 struct Moment {
   int64_t revision = std::numeric_limits<int64_t>::max();

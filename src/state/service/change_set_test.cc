@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include "state/service/testing/loading.h"
 #include "state/service/testing/populated_cell.h"
 
 namespace conclave::state {
@@ -80,6 +81,7 @@ TEST(ChangeSet, ASnapshotOfItTakesOverTheRest) {
       ASSERT_TRUE(result) << "seed " << seed << " round " << round << ": " << result.error().message;
       ASSERT_EQ(loaded.digest(), digest);
       ASSERT_EQ(loaded.node_count(), nodes);
+      if (seed < 10) expect_summary_in_rounds(loaded, bytes, 1 + random.below(20));
       // Once more with nothing happening meanwhile: also what is derived from the nodes is as it was.
       if (!service.knows_changes()) continue;
       Service again;

@@ -5,6 +5,7 @@
 #include <memory>
 
 #include "state/service/acl/acl_table.h"
+#include "state/service/testing/loading.h"
 #include "state/service/testing/support.h"
 
 namespace conclave::state {

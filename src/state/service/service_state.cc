@@ -31,14 +31,19 @@ uint64_t ServiceState::memory_bytes() const {
          sessions.size() * kSessionBytes + keyspace.memory_bytes();
 }
 
-uint64_t ServiceState::digest() const {
-  if (partial != nullptr) return partial->digest;
+uint64_t state_digest(uint64_t of_nodes, uint64_t of_sessions, BytesView secret, BytesView cell_record, Zxid last_zxid,
+                      int64_t last_time_ms) {
   const uint64_t secret_digest = secret.empty() ? 0 : xxh3_64(secret, /*seed=*/0x5EC4E7);
   const uint64_t record_digest = cell_record.empty() ? 0 : xxh3_64(cell_record, /*seed=*/0xCE11);
-  const uint64_t words[] = {digest_sum + locks.digest() + keyspace.digest(),
-                            sessions.digest() + calls.digest() + secret_digest + record_digest, last_zxid.value,
+  const uint64_t words[] = {of_nodes, of_sessions + secret_digest + record_digest, last_zxid.value,
                             static_cast<uint64_t>(last_time_ms)};
   return xxh3_64({reinterpret_cast<const char*>(words), sizeof(words)});
+}
+
+uint64_t ServiceState::digest() const {
+  if (partial != nullptr) return partial->digest;
+  return state_digest(digest_sum + locks.digest() + keyspace.digest(), sessions.digest() + calls.digest(), secret,
+                      cell_record, last_zxid, last_time_ms);
 }
 
 uint64_t ServiceState::digest_of(const Node& node) const {

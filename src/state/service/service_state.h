@@ -163,6 +163,10 @@ struct ServiceState final : AclFiles {
   }
 };
 
+// `of_nodes` includes the locks and the keyspace, and `of_sessions` the kept replies.
+uint64_t state_digest(uint64_t of_nodes, uint64_t of_sessions, BytesView secret, BytesView cell_record, Zxid last_zxid,
+                      int64_t last_time_ms);
+
 // The fields of a node that its stat shows; `ephemeral_owner` as clients see it: 0 unless ephemeral.
 int64_t shown_owner(const Node& node);
 

@@ -1,8 +1,6 @@
 #include "state/service/snapshot_loader.h"
 
-#include <algorithm>
 #include <fmt/format.h>
-#include <limits>
 
 #include "base/assert.h"
 #include "base/crypto/secret.h"
@@ -24,152 +22,71 @@ SnapshotLoader::~SnapshotLoader() {
 
 std::unexpected<Error> SnapshotLoader::reject(std::string message) {
   state_->reset();
-  rest_.clear();
   failure_ = "snapshot: " + std::move(message);
   return fail(ErrorKind::corrupt, failure_);
 }
 
 Result<> SnapshotLoader::feed(BytesView chunk) {
   if (!failure_.empty()) return fail(ErrorKind::corrupt, failure_);
-  // First the record that the last chunk broke off, copying little more of this one than that takes.
-  constexpr size_t kPieceBytes = 1024;
-  while (!rest_.empty() && !chunk.empty()) {
-    const BytesView piece = chunk.substr(0, kPieceBytes);
-    rest_.append(piece);
-    BytesView in = rest_;
-    if (auto result = consume(&in); !result) return result;
-    const bool completed = in.size() < rest_.size();
-    chunk.remove_prefix(completed ? piece.size() - in.size() : piece.size());
-    if (completed) rest_.clear();
-  }
-  if (auto result = consume(&chunk); !result) return result;
-  rest_.append(chunk);
-  return {};
-}
-
-Result<> SnapshotLoader::consume(BytesView* in) {
-  if (!magic_seen_) {
-    if (in->size() < snapshot::kMagic.size()) return {};
-    if (!in->starts_with(snapshot::kMagic)) return reject("the magic number CVSTATE1 is missing");
-    in->remove_prefix(snapshot::kMagic.size());
-    magic_seen_ = true;
-  }
-  while (!in->empty()) {
-    if (ended_) return reject("unexpected data after the end record");
-    Decoder decoder(*in);
-    const uint8_t type = decoder.u8();
-    const uint64_t size = decoder.varint();
-    if (!decoder.ok()) {
-      if (in->size() >= 11) return reject("a record has a malformed length");
-      return {};
-    }
-    if (size > snapshot::kRecordBytesMax)
-      return reject(fmt::format("a record declares a length of {} bytes, which is above the limit", size));
-    if (decoder.rest().size() < size) return {};
-    const BytesView body = decoder.raw(size);
-    *in = decoder.rest();
-    if (auto result = take(static_cast<Record>(type), body); !result) return result;
-  }
-  return {};
+  const auto fed = records_.feed(chunk, [this](Record type, BytesView body) { return take(type, body); });
+  return fed || !failure_.empty() ? fed : reject(fed.error().message);
 }
 
 Result<> SnapshotLoader::take(Record type, BytesView body) {
-  if (!header_seen_ && type != Record::header) return reject("the header record is missing");
-  if (place_of(type) < place_of(last_))
-    return reject(
-        fmt::format("record type {} must not follow type {}", static_cast<int>(type), static_cast<int>(last_)));
-  last_ = type;
   Decoder in(body);
-  Result<> result;
   switch (type) {
     case Record::header:
-      result = take_header(in);
-      break;
+      return take_header(body);
     case Record::acl:
-      result = take_acl(in);
-      break;
+      return take_acl(body);
     case Record::session:
-      result = take_session(in);
-      break;
+      return take_session(body);
     case Record::node:
-      result = take_node(in);
-      break;
+      return take_node(in);
     case Record::changes:
-      result = take_changes(in);
-      break;
+      return take_changes(in);
     case Record::erased:
-      result = take_erased(body);
-      break;
+      return take_erased(body);
     case Record::lock:
-      result = take_lock(in);
-      break;
+      return take_lock(in);
     case Record::calls:
-      result = take_calls(in);
-      break;
+      return take_calls(body);
     case Record::secret:
-      result = take_secret(in);
-      break;
+      return take_secret(in);
     case Record::membership:
-      result = take_membership(in);
-      break;
+      return take_membership(in);
     case Record::cell:
-      result = take_cell_record(in);
-      break;
+      return take_cell_record(in);
     case Record::keys:
-      if (auto fed = keys_.feed(body); !fed) return reject(fed.error().message);
-      break;
+      return keys_.feed(body);
     case Record::end:
-      result = take_end(in);
-      break;
-    default:
-      return reject(fmt::format("unknown record type {}", static_cast<int>(type)));
+      return take_end(in);
   }
-  return result;
+  return reject(fmt::format("unknown record type {}", static_cast<int>(type)));
 }
 
-Result<> SnapshotLoader::take_header(Decoder& in) {
-  if (header_seen_) return reject("duplicate header");
-  header_seen_ = true;
-  zxid_ = Zxid(in.fixed<uint64_t>());
-  time_ms_ = in.zigzag();
-  nodes_expected_ = in.varint();
-  sessions_expected_ = in.varint();
-  acls_expected_ = in.varint();
-  digest_expected_ = in.fixed<uint64_t>();
-  continues_ = in.ok() && !in.rest().empty();
-  if (continues_ && in.u8() != 1) in.fault();
-  if (!in.done()) return reject("malformed header");
+Result<> SnapshotLoader::take_header(BytesView body) {
+  const auto header = snapshot::decode_header(body);
+  if (!header) return std::unexpected(header.error());
+  header_ = *header;
   return {};
 }
 
-Result<> SnapshotLoader::take_acl(Decoder& in) {
-  const uint64_t id = in.varint();
-  Acl acl(in.count(3));
-  for (AclEntry& entry : acl) {
-    const uint64_t permissions = in.varint();
-    if (permissions > std::numeric_limits<uint32_t>::max()) in.fault();
-    entry.permissions = static_cast<uint32_t>(permissions);
-    entry.scheme = in.string();
-    entry.id = in.string();
-  }
-  if (!in.done() || id == 0 || id > AclTable::kIdMax) return reject(fmt::format("malformed ACL {}", id));
-  const auto here = static_cast<uint32_t>(id);
-  if (!state_->acls.restore(here, acl)) return reject(fmt::format("ACL {} appears twice", id));
-  acls_held_.push_back(here);
+Result<> SnapshotLoader::take_acl(BytesView body) {
+  const auto decoded = snapshot::decode_acl(body);
+  if (!decoded) return std::unexpected(decoded.error());
+  const auto& [id, acl] = *decoded;
+  if (!state_->acls.restore(id, acl)) return reject(fmt::format("ACL {} appears twice", id));
+  acls_held_.push_back(id);
   return {};
 }
 
-Result<> SnapshotLoader::take_session(Decoder& in) {
-  const SessionId id(in.fixed<int64_t>());
-  const int64_t timeout_ms = in.zigzag();
-  const BytesView password = in.bytes();
-  if (password.size() != Password::kBytes) in.fault();
-  const ReplicaId owner(in.u8());
-  const bool caching = in.ok() && !in.rest().empty();
-  if (caching && in.u8() != 1) in.fault();
-  if (!in.done()) return reject(fmt::format("malformed session {:#x}", id.value));
+Result<> SnapshotLoader::take_session(BytesView body) {
+  const auto decoded = snapshot::decode_session(body);
+  if (!decoded) return std::unexpected(decoded.error());
+  const auto& [id, session] = *decoded;
   if (state_->sessions.find(id) != nullptr) return reject(fmt::format("session {:#x} appears twice", id.value));
-  state_->sessions.open(id, timeout_ms, password, owner, caching);
+  state_->sessions.open(id, session.timeout_ms, session.password, session.owner, session.caching);
   return {};
 }
 
@@ -189,48 +106,21 @@ Result<> SnapshotLoader::take_node(Decoder& in) {
   else if (!has_same_parent)
     parent_ = state_->tree.find(parent_path(path_));
 
-  const uint8_t kind = in.u8();
-  const uint64_t acl = in.varint();
-  const Zxid czxid(in.fixed<uint64_t>());
-  const Zxid mzxid(in.fixed<uint64_t>());
-  const Zxid pzxid(in.fixed<uint64_t>());
-  const int64_t ctime_ms = in.zigzag();
-  const int64_t mtime_ms = in.zigzag();
-  const int64_t owner = in.zigzag();
-  const auto creates = static_cast<int64_t>(in.varint());
-  const int64_t version = in.zigzag();
-  const int64_t aversion = in.zigzag();
-  const BytesView data = in.bytes();
-  if (!in.done() || static_cast<int32_t>(version) != version || static_cast<int32_t>(aversion) != aversion ||
-      creates < 0)
-    return reject(fmt::format("node {} is malformed", path_));
-  if (kind > (snapshot::kHighKinds | snapshot::kNullData | snapshot::kLowKinds))
-    return reject(fmt::format("node {} has the unknown kind {}", path_, kind));
-
-  const auto made = make_node(data, (kind & snapshot::kNullData) != 0);
+  const auto fields = snapshot::decode_node_fields(in, path_);
+  if (!fields) return std::unexpected(fields.error());
+  const auto made = make_node(fields->data, fields->has_null_data());
   if (!made) return std::unexpected(made.error());
   Node* node = *made;
   last_node_ = node;
-  node->czxid = czxid;
-  node->mzxid = mzxid;
-  node->ctime_ms = ctime_ms;
-  node->mtime_ms = mtime_ms;
-  node->version = static_cast<int32_t>(version);
-  node->aversion = static_cast<int32_t>(aversion);
-  if (pzxid != czxid || owner != 0 || creates != 0 || node->extension) {
-    Extension& extension = node->extend();
-    extension.pzxid = pzxid;
-    extension.owner = owner;
-    extension.creates = creates;
-  }
-  const uint8_t high = (kind & snapshot::kHighKinds) != 0 ? snapshot::kLowKinds + 1 : 0;
-  node->set_lifetime(static_cast<Lifetime>((kind & snapshot::kLowKinds) + high));
+  fields->copy_to(node);
+  const int64_t owner = fields->owner;
+  const uint64_t acl = fields->acl;
   std::string outdated;
   if (node->lifetime() == Lifetime::ephemeral && state_->sessions.find(SessionId(owner)) == nullptr)
     outdated = fmt::format("ephemeral node {} belongs to session {:#x}, which is not open", path_, owner);
   const bool has_acl = acl <= AclTable::kIdMax && state_->acls.holds(static_cast<uint32_t>(acl));
   if (!has_acl) outdated = fmt::format("node {} refers to the unknown ACL {}", path_, acl);
-  if (!outdated.empty() && (!continues_ || changing_ || acls_held_.empty())) return reject(std::move(outdated));
+  if (!outdated.empty() && (!header_.continues || changing_ || acls_held_.empty())) return reject(std::move(outdated));
   node->acl = has_acl ? static_cast<uint32_t>(acl) : acls_held_.front();
   state_->acls.add_use(node->acl);
   state_->enter(*node, path_hash(path_));
@@ -245,8 +135,6 @@ Result<> SnapshotLoader::take_node(Decoder& in) {
 }
 
 Result<Node*> SnapshotLoader::make_node(BytesView data, bool data_is_null) {
-  if (data_is_null && !data.empty())
-    return reject(fmt::format("node {} is marked as having null data but has {} bytes of data", path_, data.size()));
   if (path_ == kRootPath && !changing_) {
     state_->tree.set_data(state_->tree.root(), data, data_is_null);
     return state_->tree.root();
@@ -280,7 +168,7 @@ void SnapshotLoader::enter_parent() {
 
 Result<> SnapshotLoader::take_changes(Decoder& in) {
   const Zxid since(in.fixed<uint64_t>());
-  if (!in.done() || !continues_ || changing_ || nodes_seen_ == 0)
+  if (!in.done() || !header_.continues || changing_ || nodes_seen_ == 0)
     return reject("the section of incremental changes is at an invalid position in the snapshot");
   changing_ = true;
   enter_parent();
@@ -329,31 +217,11 @@ Result<> SnapshotLoader::take_lock(Decoder& in) {
   return {};
 }
 
-Result<> SnapshotLoader::take_calls(Decoder& in) {
-  const SessionId id(in.fixed<int64_t>());
-  CallMarks marks;
-  marks.highest = in.varint();
-  marks.answered_below = in.varint();
-  const size_t count = in.count(11);
-  const auto malformed = [&] { return reject(fmt::format("session {:#x} has malformed cached replies", id.value)); };
-  if (!in.ok() || marks.highest == 0 || marks.answered_below > marks.highest) return malformed();
-  if (state_->sessions.find(id) == nullptr)
-    return reject(fmt::format("there are cached replies for session {:#x}, which is not open", id.value));
-  if (state_->calls.find(id) != nullptr)
-    return reject(fmt::format("the cached replies of session {:#x} appear twice", id.value));
-  state_->calls.restore(id, marks);
-  uint64_t least = std::max<uint64_t>(1, marks.answered_below);  // of the numbers that may come next
-  for (size_t i = 0; i < count; ++i) {
-    const uint64_t number = in.varint();
-    const Zxid zxid(in.fixed<uint64_t>());
-    auto outcome = decode_outcome(in.bytes());
-    if (!in.ok() || !outcome || number < least || number > marks.highest) return malformed();
-    state_->calls.restore_reply(id, number, {zxid, std::move(*outcome)});
-    least = number + 1;
-  }
-  // The last reply is always kept: the call itself cannot have acknowledged it.
-  if (!in.done() || state_->calls.reply(id, marks.highest) == nullptr) return malformed();
-  return {};
+Result<> SnapshotLoader::take_calls(BytesView body) {
+  const auto id = snapshot::decode_calls(body, &state_->calls);
+  if (!id) return std::unexpected(id.error());
+  if (state_->sessions.find(*id) != nullptr) return {};
+  return reject(fmt::format("there are cached replies for session {:#x}, which is not open", id->value));
 }
 
 Result<> SnapshotLoader::take_secret(Decoder& in) {
@@ -378,16 +246,16 @@ Result<> SnapshotLoader::take_membership(Decoder& in) {
 }
 
 Result<> SnapshotLoader::take_end(Decoder& in) {
-  if (continues_ != changing_) return reject("the section of incremental changes is missing from the snapshot");
+  if (header_.continues != changing_) return reject("the section of incremental changes is missing from the snapshot");
   if (!outdated_.empty()) return reject(outdated_.begin()->second);
   const uint64_t nodes = in.varint();
   const uint64_t here = nodes_seen_ == 0 ? 0 : state_->tree.node_count();
-  if (!in.done() || nodes != here || nodes != nodes_expected_)
-    return reject(fmt::format("found {} nodes, expected {}", here, nodes_expected_));
-  if (state_->sessions.size() != sessions_expected_)
-    return reject(fmt::format("found {} sessions, expected {}", state_->sessions.size(), sessions_expected_));
-  if (acls_held_.size() != acls_expected_)
-    return reject(fmt::format("found {} ACLs, expected {}", acls_held_.size(), acls_expected_));
+  if (!in.done() || nodes != here || nodes != header_.nodes)
+    return reject(fmt::format("found {} nodes, expected {}", here, header_.nodes));
+  if (state_->sessions.size() != header_.sessions)
+    return reject(fmt::format("found {} sessions, expected {}", state_->sessions.size(), header_.sessions));
+  if (acls_held_.size() != header_.acls)
+    return reject(fmt::format("found {} ACLs, expected {}", acls_held_.size(), header_.acls));
   ended_ = true;
   return {};
 }
@@ -413,15 +281,14 @@ Result<> SnapshotLoader::finish() {
   if (!ended_) return reject(fmt::format("the data is truncated after {} nodes", nodes_seen_));
   if (auto keys = keys_.finish(); !keys) return reject(keys.error().message);
   enter_parent();
-  if (!changing_) state_->changes.begin_whole(state_->tree, zxid_);
+  if (!changing_) state_->changes.begin_whole(state_->tree, header_.zxid);
   Budget all = Budget::unlimited();
   settle(all);
   state_->unchanged_sum = state_->digest_sum - changed_sum_;
-  state_->last_zxid = zxid_;
-  state_->last_time_ms = state_->turned_back_ms = time_ms_;
-  if (state_->digest() != digest_expected_)
-    return reject(
-        fmt::format("digest mismatch: recorded {:016x}, computed {:016x}", digest_expected_, state_->digest()));
+  state_->last_zxid = header_.zxid;
+  state_->last_time_ms = state_->turned_back_ms = header_.time_ms;
+  if (state_->digest() != header_.digest)
+    return reject(fmt::format("digest mismatch: recorded {:016x}, computed {:016x}", header_.digest, state_->digest()));
   state_->meter.count_again(state_->tree);
   finished_ = true;
   return {};

@@ -13,7 +13,7 @@
 #include "base/codec/codec.h"
 #include "state/keys/snapshot/loader.h"
 #include "state/service/service_state.h"
-#include "state/service/snapshot_format.h"
+#include "state/service/snapshot_records.h"
 
 namespace conclave::state {
 
@@ -29,12 +29,10 @@ class SnapshotLoader final : public Service::Loader {
   Result<> finish() override;
 
  private:
-  // Takes the records that are whole off the front of `*in`.
-  Result<> consume(BytesView* in);
   Result<> take(snapshot::Record type, BytesView body);
-  Result<> take_header(Decoder& in);
-  Result<> take_acl(Decoder& in);
-  Result<> take_session(Decoder& in);
+  Result<> take_header(BytesView body);
+  Result<> take_acl(BytesView body);
+  Result<> take_session(BytesView body);
   Result<> take_node(Decoder& in);
   // At path_, beneath parent_.
   Result<Node*> make_node(BytesView data, bool data_is_null);
@@ -44,7 +42,7 @@ class SnapshotLoader final : public Service::Loader {
   // Out of the digest and all lists, to be changed or erased.
   void withdraw(const Node& node, const std::string& path);
   Result<> take_lock(Decoder& in);
-  Result<> take_calls(Decoder& in);
+  Result<> take_calls(BytesView body);
   Result<> take_secret(Decoder& in);
   Result<> take_cell_record(Decoder& in);
   Result<> take_membership(Decoder& in);
@@ -54,20 +52,14 @@ class SnapshotLoader final : public Service::Loader {
 
   ServiceState* state_;
   keys::Loader keys_;
-  Bytes rest_;  // an incomplete record
-  bool magic_seen_ = false;
-  snapshot::Record last_ = snapshot::Record::header;
-  bool header_seen_ = false;
+  snapshot::RecordSplitter records_;
   bool ended_ = false;
   bool finished_ = false;
   std::string failure_;  // empty: none
-  Zxid zxid_;
-  int64_t time_ms_ = 0;
-  uint64_t nodes_expected_ = 0, sessions_expected_ = 0, acls_expected_ = 0, digest_expected_ = 0;
+  snapshot::Header header_;
   uint64_t nodes_seen_ = 0;
   std::vector<uint32_t> acls_held_;  // one use each while loading
-  bool continues_ = false;           // nodes were taken over
-  bool changing_ = false;            // those have all been read
+  bool changing_ = false;            // The nodes that were taken over have all been read.
   // Nodes that were taken over and have an ACL or a session that is no more: they must have changed since, or be
   // erased.
   absl::btree_map<std::string, std::string> outdated_;  // path -> what is wrong

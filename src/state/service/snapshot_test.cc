@@ -3,6 +3,7 @@
 
 #include "base/codec/codec.h"
 #include "state/service/snapshot_format.h"
+#include "state/service/testing/loading.h"
 #include "state/service/testing/populated_cell.h"
 
 namespace conclave::state {

@@ -1,6 +1,7 @@
 // The stamps of transactions: the master's clock, which may be wrong, and which another master need not share.
 #include <gtest/gtest.h>
 
+#include "state/service/testing/loading.h"
 #include "state/service/testing/support.h"
 
 namespace conclave::state {

@@ -45,7 +45,11 @@ bool data_is_intact(const Node& node, uint64_t path_hash) {
 }
 
 uint64_t children_digest(const Node& node, uint64_t path_hash) {
-  const uint64_t words[] = {node.pzxid().value, static_cast<uint64_t>(node.creates()), node.child_count()};
+  return children_digest(node.pzxid(), node.creates(), node.child_count(), path_hash);
+}
+
+uint64_t children_digest(Zxid pzxid, int64_t creates, uint64_t children, uint64_t path_hash) {
+  const uint64_t words[] = {pzxid.value, static_cast<uint64_t>(creates), children};
   return hash_words(words, ~path_hash);
 }
 

@@ -14,6 +14,7 @@ uint64_t path_hash(std::string_view path);
 uint64_t own_digest(const Node& node, uint64_t path_hash, uint64_t acl_hash);
 // Covers path, pzxid, creates and the number of children.
 uint64_t children_digest(const Node& node, uint64_t path_hash);
+uint64_t children_digest(Zxid pzxid, int64_t creates, uint64_t children, uint64_t path_hash);
 // Large data enters own_digest by a hash that is kept beside it: is that still its hash?
 bool data_is_intact(const Node& node, uint64_t path_hash);
 

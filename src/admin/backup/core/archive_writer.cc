@@ -13,6 +13,7 @@ namespace conclave::backup {
 namespace {
 
 constexpr size_t kCopiedAtOnce = 1 << 20;
+constexpr size_t kCopiedPerSync = 32 << 20;  // Unwritten pages count against the memory limit of a container.
 
 Result<> make_durable_directory(env::Files& archive, const char* name) {
   if (auto made = archive.make_directory(name); !made) return made;
@@ -47,20 +48,6 @@ Result<> rewrite_last_batch(env::Files& archive, const storage::BatchMark& last)
   if (auto written = (*file)->write_at(last.start, *bytes); !written) return written;
   if (auto cut = (*file)->resize(last.end()); !cut) return cut;
   return (*file)->sync();
-}
-
-Result<> copy_file(env::Files& source, const std::string& path, env::Files& archive, const std::string& to) {
-  auto original = source.open(path, env::Files::Open::read_only);
-  if (!original) return fail(ErrorKind::corrupt, original.error().message);
-  auto copy = archive.open(to, env::Files::Open::create_or_truncate);
-  if (!copy) return std::unexpected(copy.error());
-  for (uint64_t at = 0;;) {
-    const auto piece = (*original)->read_at(at, kCopiedAtOnce);
-    if (!piece) return fail(ErrorKind::corrupt, piece.error().message);
-    if (piece->empty()) return (*copy)->sync();
-    if (auto written = (*copy)->write_at(at, *piece); !written) return written;
-    at += piece->size();
-  }
 }
 
 }  // namespace
@@ -111,6 +98,21 @@ Result<> append_batch(env::Files& archive, const storage::SegmentHeader& source,
   end->highest = std::max(end->highest, batch.touched().last);
   return continues ? extend_segment(archive, header.number, start, batch.bytes())
                    : write_segment(archive, header, batch.bytes());
+}
+
+Result<> copy_file(env::Files& source, const std::string& path, env::Files& target, const std::string& to) {
+  auto original = source.open(path, env::Files::Open::read_only);
+  if (!original) return fail(ErrorKind::corrupt, original.error().message);
+  auto copy = target.open(to, env::Files::Open::create_or_truncate);
+  if (!copy) return std::unexpected(copy.error());
+  for (uint64_t at = 0;;) {
+    const auto piece = (*original)->read_at(at, kCopiedAtOnce);
+    if (!piece) return fail(ErrorKind::corrupt, piece.error().message);
+    if (piece->empty()) return (*copy)->sync();
+    if (auto written = (*copy)->write_at(at, *piece); !written) return written;
+    at += piece->size();
+    if (auto synced = at % kCopiedPerSync == 0 ? (*copy)->sync() : Result<>(); !synced) return synced;
+  }
 }
 
 Result<> copy_snapshot(env::Files& source, const storage::SnapshotFile& file, CellId cell, env::Files& archive) {

@@ -32,4 +32,7 @@ Result<> append_batch(env::Files& archive, const storage::SegmentHeader& source,
 // Copies a snapshot of the replica, and verifies the copy. Error: corrupt, if the original is damaged or gone.
 Result<> copy_snapshot(env::Files& source, const storage::SnapshotFile& file, CellId cell, env::Files& archive);
 
+// The copy is synced. An error of the original is reported as `corrupt`.
+Result<> copy_file(env::Files& source, const std::string& path, env::Files& target, const std::string& to);
+
 }  // namespace conclave::backup

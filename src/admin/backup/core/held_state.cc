@@ -88,6 +88,17 @@ Result<> load_newest_snapshot(env::Files& files, const Extent& extent, HeldState
   return {};
 }
 
+std::optional<storage::SnapshotFooter> read_footer(env::Files& files, const std::string& path) {
+  const auto file = files.open(path, env::Files::Open::read_only);
+  const uint64_t size = file ? (*file)->size().value_or(0) : 0;
+  if (size < storage::kSnapshotHeaderSize + storage::kSnapshotFooterSize) return std::nullopt;
+  const auto header = (*file)->read_at(0, storage::kSnapshotHeaderSize);
+  const auto end = (*file)->read_at(size - storage::kSnapshotFooterSize, storage::kSnapshotFooterSize);
+  if (!header || !end) return std::nullopt;
+  const auto footer = storage::decode_snapshot_footer(*end, storage::snapshot_key(*header));
+  return footer && footer->file_bytes == size ? std::optional(*footer) : std::nullopt;
+}
+
 }  // namespace
 
 Result<std::vector<storage::SnapshotFile>> complete_snapshots(env::Files& files) {
@@ -145,15 +156,38 @@ Result<storage::SnapshotMeta> load_state(env::Files& files, const std::string& p
   return read->meta;
 }
 
+Result<VerifiedState> verify_state(env::Files& files, const std::string& path) {
+  VerifiedState state;
+  bool is_file_damaged = false;  // Such an error already names the file.
+  auto summary = state::summarize([&](const auto& feed) -> Result<> {
+    Result<> fed;
+    const auto read =
+        storage::read_snapshot(files, path, storage::AtBadChunk::stop,
+                               [&](const storage::SnapshotChunkSeen& chunk) { return fed = feed(chunk.data); });
+    is_file_damaged = !read && fed;
+    if (!read) return std::unexpected(read.error());
+    state.meta = read->meta;
+    state.file_bytes = read->file_bytes;
+    return {};
+  });
+  if (!summary) return fail(summary.error().kind, (is_file_damaged ? "" : path + ": ") + summary.error().message);
+  state.summary = *std::move(summary);
+  return state;
+}
+
+bool has_small_state(env::Files& files, env::Files& journal) {
+  constexpr uint64_t kSmallBytes = 32 << 20;
+  const auto snapshots = complete_snapshots(files).value_or(std::vector<storage::SnapshotFile>());
+  const auto footer = snapshots.empty() ? std::nullopt : read_footer(files, snapshot_path(snapshots.back()));
+  uint64_t bytes = footer ? footer->raw_bytes : 0;
+  const auto add = [&bytes](const consensus::Entry& entry) { return (bytes += entry.payload.size()) <= kSmallBytes; };
+  // The caller reports a journal that cannot be read.
+  if (bytes <= kSmallBytes) (void)read_log(journal, snapshots.empty() ? Index() : snapshots.back().meta.index, add);
+  return bytes <= kSmallBytes;
+}
+
 bool has_its_end(env::Files& files, const std::string& path) {
-  const auto file = files.open(path, env::Files::Open::read_only);
-  const uint64_t size = file ? (*file)->size().value_or(0) : 0;
-  if (size < storage::kSnapshotHeaderSize + storage::kSnapshotFooterSize) return false;
-  const auto header = (*file)->read_at(0, storage::kSnapshotHeaderSize);
-  const auto end = (*file)->read_at(size - storage::kSnapshotFooterSize, storage::kSnapshotFooterSize);
-  if (!header || !end) return false;
-  const auto footer = storage::decode_snapshot_footer(*end, storage::snapshot_key(*header));
-  return footer && footer->file_bytes == size;
+  return read_footer(files, path).has_value();
 }
 
 Error written_by_newer_release(Index index) {

@@ -13,6 +13,7 @@
 #include "consensus/api/ballot.h"
 #include "env/files.h"
 #include "state/service/service.h"
+#include "state/service/summary/summary.h"
 #include "storage/identity.h"
 #include "storage/snapshots/snapshot_store.h"
 
@@ -50,6 +51,17 @@ Result<HeldState> read_held_state(env::Files& files, env::Files& journal, const 
 
 // Reads a snapshot, or a backup, which is one, from end to end into `service`.
 Result<storage::SnapshotMeta> load_state(env::Files& files, const std::string& path, state::Service& service);
+
+struct VerifiedState {
+  storage::SnapshotMeta meta;
+  uint64_t file_bytes = 0;
+  state::Summary summary;
+};
+// Checks such a file as thoroughly, but in a fixed amount of memory.
+Result<VerifiedState> verify_state(env::Files& files, const std::string& path);
+// Returns whether read_held_state would need at most about as much memory as verify_state.
+bool has_small_state(env::Files& files, env::Files& journal);
+
 // Returns whether the file has a valid footer that matches its header and size. The body is not read.
 bool has_its_end(env::Files& files, const std::string& path);
 

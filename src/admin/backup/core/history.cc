@@ -39,7 +39,10 @@ class HistoryReader {
       const auto transactions = state::decode_transactions(entry.payload.view());
       if (!transactions) return history_.damage.push_back(written_by_newer_release(entry.index).message);
       for (const state::Transaction& txn : *transactions) {
-        if (takes_effect(txn.zxid, last_)) add_point(txn.zxid, txn.time_ms);
+        if (!takes_effect(txn.zxid, last_)) continue;
+        add_point(txn.zxid, txn.time_ms);
+        const auto* const start = txn.facts.empty() ? nullptr : std::get_if<state::EpochStartTxn>(&txn.facts.front());
+        if (start != nullptr && history_.cell_secret.empty()) history_.cell_secret = start->secret;
       }
     }
     at_ = entry.index;
@@ -47,6 +50,7 @@ class HistoryReader {
 
   History finish(const LogEnd& end, Index recorded) {
     pass_snapshots(Index(UINT64_MAX));
+    history_.cell = end.header.cell;
     history_.complete = at_ >= end.committed;
     if (history_.complete && at_ < recorded) {
       history_.damage.push_back(
@@ -81,14 +85,14 @@ class HistoryReader {
         history_.damage.push_back(snapshot_path(file) + ": the snapshot's zxid does not match the log");
       }
       if (reached && check_ == CheckSnapshots::needed) continue;
-      state::Service service;
-      if (const auto loaded = load_state(files_, snapshot_path(file), service); !loaded) {
-        history_.damage.push_back(loaded.error().message);
+      if (const auto state = verify_state(files_, snapshot_path(file)); !state) {
+        history_.damage.push_back(state.error().message);
       } else if (!reached) {
         at_ = file.meta.index;
-        if (service.last_zxid() == last_) continue;  // no transaction is missing
+        history_.cell_secret = state->summary.cell_secret;
+        if (state->summary.last_zxid == last_) continue;  // no transaction is missing
         after_gap_ = true;
-        add_point(service.last_zxid(), service.last_time_ms());
+        add_point(state->summary.last_zxid, state->summary.last_time_ms);
       }
     }
   }

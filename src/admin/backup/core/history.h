@@ -32,6 +32,8 @@ struct History {
   std::vector<Span> spans;          // oldest first, with a gap between any two
   bool complete = true;             // false: the log ends with committed entries that cannot be restored
   std::vector<std::string> damage;  // each names its file
+  CellId cell;
+  Bytes cell_secret;  // It is empty without a transaction.
 };
 
 // `needed`: only the snapshots at which a span begins are read.

@@ -6,10 +6,9 @@
 #include <string_view>
 #include <utility>
 
-#include "admin/backup/core/held_state.h"
+#include "admin/backup/core/history.h"
 #include "base/checksum.h"
 #include "consensus/factory/factory.h"
-#include "state/service/service.h"
 
 namespace conclave::backup {
 namespace {
@@ -24,18 +23,16 @@ std::unexpected<Error> foreign(std::string_view why) {
 // The cell's first master draws the secret at random, and every later state has it. Empty: no transaction yet.
 Result<Bytes> secret_of(const Directory& directory, const Survey& surveyed) {
   for (const storage::SnapshotFile& file : std::views::reverse(surveyed.snapshots)) {
-    state::Service service;
-    if (load_state(directory.files, snapshot_path(file), service) && !service.cell_secret().empty()) {
-      return Bytes(service.cell_secret());
-    }
+    const auto state = verify_state(directory.files, snapshot_path(file));
+    if (state && !state->summary.cell_secret.empty()) return state->summary.cell_secret;
   }
-  const auto held = read_held_state(directory.files, directory.journal, {});
-  if (!held) return std::unexpected(held.error());
-  if (held->service->cell_secret().empty() && !held->whole) {
+  const auto history = read_history(directory.files, directory.journal, CheckSnapshots::needed);
+  if (!history) return std::unexpected(history.error());
+  if (history->cell_secret.empty() && !history->complete) {
     return fail(ErrorKind::unavailable,
                 "cannot compare the replica with the archive: one of them has no readable state");
   }
-  return Bytes(held->service->cell_secret());
+  return history->cell_secret;
 }
 
 Result<Fingerprints::Match> compare_logs(const Directory& archive, const Survey& archived, const Directory& source,

@@ -55,11 +55,16 @@ Result<fs::path> directory_of_cell(const fs::path& directory, env::Files& files)
                           fmt::join(cells, "\n")));
 }
 
-// Keeps only the transaction ID of the best candidate, so that two states are never in memory together.
+Result<Source> open_archive(const std::string& path) {
+  auto source = Source::open(path, "");
+  if (source) source->unlock();
+  return source;
+}
+
 class NewestSearch {
  public:
   void add_archive(const std::string& path) {
-    const auto source = open(path);
+    const auto source = open_archive(path);
     const auto history = source ? source->history(backup::CheckSnapshots::needed) : std::unexpected(source.error());
     if (!history) return damage_.push_back(history.error().message);
     for (const std::string& damage : history->damage) damage_.push_back(fmt::format("{}: {}", path, damage));
@@ -68,44 +73,23 @@ class NewestSearch {
     if (!history->spans.empty()) consider(path, history->spans.back().last, /*is_archive=*/true);
   }
 
-  void add_backup(const std::string& path) {
-    const auto held = load(path);
-    if (!held) return damage_.push_back(fmt::format("{}: {}", path, held.error().message));
-    consider(path, held->at.zxid, /*is_archive=*/false);
+  void add_backup(const fs::path& path) {
+    const auto files = open_existing_directory(path.parent_path());
+    const auto state = files ? backup::verify_state(**files, path.filename()) : std::unexpected(files.error());
+    if (!state) return damage_.push_back(fmt::format("{}: {}", path.string(), state.error().message));
+    consider(path, state->meta.zxid, /*is_archive=*/false);
   }
 
   bool has_state() const { return !path_.empty(); }
   std::vector<std::string>& damage() { return damage_; }
 
-  Result<NewestState> read() && {
+  Result<NewestState> result() && {
     if (!has_state())
       return fail(ErrorKind::corrupt, fmt::format("nothing can be restored\n  {}", fmt::join(damage_, "\n  ")));
-    auto held = is_archive_ ? replay() : load(path_);
-    if (!held) return std::unexpected(held.error());
-    return NewestState{std::move(path_), *std::move(held), std::move(damage_)};
+    return NewestState{std::move(path_), is_archive_, zxid_, std::move(damage_)};
   }
 
  private:
-  static Result<Source> open(const std::string& archive) {
-    auto source = Source::open(archive, "");
-    if (source) source->unlock();
-    return source;
-  }
-
-  Result<backup::HeldState> replay() const {
-    const auto source = open(path_);
-    return source ? source->read_at({.zxid_max = zxid_}) : std::unexpected(source.error());
-  }
-
-  static Result<backup::HeldState> load(const fs::path& path) {
-    const auto files = open_existing_directory(path.parent_path());
-    if (!files) return std::unexpected(files.error());
-    auto service = std::make_unique<state::Service>();
-    const auto meta = backup::load_state(**files, path.filename(), *service);
-    if (!meta) return std::unexpected(meta.error());
-    return backup::HeldState{.service = std::move(service), .at = *meta, .promised = meta->ballot};
-  }
-
   void consider(const std::string& path, Zxid zxid, bool is_archive) {
     if (has_state() && zxid <= zxid_) return;
     path_ = path;
@@ -121,7 +105,20 @@ class NewestSearch {
 
 }  // namespace
 
-Result<NewestState> read_newest_state(const std::string& directory) {
+Result<backup::HeldState> NewestState::load() const {
+  if (is_archive) {
+    const auto source = open_archive(path);
+    return source ? source->read_at({.zxid_max = zxid}) : std::unexpected(source.error());
+  }
+  const auto files = open_existing_directory(fs::path(path).parent_path());
+  if (!files) return std::unexpected(files.error());
+  auto service = std::make_unique<state::Service>();
+  const auto meta = backup::load_state(**files, fs::path(path).filename(), *service);
+  if (!meta) return std::unexpected(meta.error());
+  return backup::HeldState{.service = std::move(service), .at = *meta, .promised = meta->ballot};
+}
+
+Result<NewestState> find_newest_state(const std::string& directory) {
   const auto files = open_existing_directory(directory);
   if (!files) return std::unexpected(files.error());
   if (backup::is_data_directory(**files)) {
@@ -133,7 +130,7 @@ Result<NewestState> read_newest_state(const std::string& directory) {
   NewestSearch search;
   if ((*files)->exists(storage::kJournalDirectory).value_or(false)) {
     search.add_archive(directory);
-    return std::move(search).read();
+    return std::move(search).result();
   }
   const auto cell = directory_of_cell(directory, **files);
   if (!cell) return std::unexpected(cell.error());
@@ -154,7 +151,7 @@ Result<NewestState> read_newest_state(const std::string& directory) {
   if (!stored.front().is_archive) {
     search.damage().push_back((*cell / stored.front().name()).string() + ": the archive after this backup is missing");
   }
-  return std::move(search).read();
+  return std::move(search).result();
 }
 
 bool is_followed(const std::string& file) {

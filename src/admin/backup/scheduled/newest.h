@@ -11,12 +11,15 @@ namespace conclave::cli {
 
 struct NewestState {
   std::string path;  // of the backup or archive that has it
-  backup::HeldState held;
+  bool is_archive = false;
+  Zxid zxid;
   std::vector<std::string> damage;  // A newer state may have been lost to this.
+
+  Result<backup::HeldState> load() const;
 };
 
 // `directory` is an archive, a directory with backups and archives, or the parent of exactly one such directory.
-Result<NewestState> read_newest_state(const std::string& directory);
+Result<NewestState> find_newest_state(const std::string& directory);
 
 // Returns whether this scheduled backup or archive has others beside it that may have later writes.
 bool is_followed(const std::string& file);

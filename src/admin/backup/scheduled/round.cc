@@ -4,7 +4,6 @@
 #include <cerrno>
 #include <chrono>
 #include <csignal>
-#include <fcntl.h>
 #include <filesystem>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -21,11 +20,10 @@
 
 #include "admin/backup/beside.h"
 #include "admin/backup/core/archive.h"
-#include "admin/backup/core/new_cell.h"
+#include "admin/backup/core/archive_files.h"
 #include "admin/backup/scheduled/claim.h"
 #include "admin/backup/scheduled/retention.h"
-#include "admin/backup/source/source.h"
-#include "base/codec/text.h"
+#include "admin/backup/source/fresh_snapshot.h"
 #include "base/printing/printable.h"
 #include "cli/command/output.h"
 #include "os/clock.h"
@@ -48,16 +46,6 @@ constexpr int kAttemptsMax = 5;
 constexpr const char* kArchivedMark = "ARCHIVED";  // lists the replicas that have updated it
 constexpr const char* kGapMark = "GAP";
 constexpr const char* kWaitingMark = "WAITING";  // lists the replicas that lack the archive's next entry
-
-struct LiveState {
-  Zxid zxid;
-  uint64_t digest = 0;
-};
-
-std::optional<LiveState> parse_state(std::string_view text) {
-  const auto zxid = parse_hex<uint64_t>(take_until(':', &text)), digest = parse_hex<uint64_t>(text);
-  return zxid && digest ? std::optional(LiveState{Zxid(*zxid), *digest}) : std::nullopt;
-}
 
 // Another attempt with the same archive would fail in the same way.
 bool is_damage(const Error& error) {
@@ -112,8 +100,6 @@ class ScheduledRound {
     source_->yield_to_replica();
     remove_leftovers();
 
-    const auto live = is_backup_due() ? parse_state(options_.state) : std::nullopt;
-    if (live) source_->wait_until_written();
     if (!newest(/*is_archive=*/true)) {
       // If there is a backup, its archive was deleted.
       if (auto marked = newest(/*is_archive=*/false) ? set_mark(kGapMark) : Result<>(); !marked) return marked;
@@ -125,10 +111,8 @@ class ScheduledRound {
     if (!*is_whole) return {};
     ::unlink((directory_ / kWaitingMark).c_str());
     if (auto marked = set_mark(kArchivedMark, with_self(kArchivedMark)); !marked) return marked;
-    if (!live) return is_long(archive) ? begin_archive(next(/*is_archive=*/true), archive) : Result<>();
-    if (const auto taken = take_backup(archive, *live); !taken) {
-      problem("backup_problem", replace_if_damaged(archive, taken.error()).error());
-    }
+    if (!options_.may_back_up || !is_backup_due()) return renew_if_long(archive);
+    if (const auto taken = take_backup(archive); !taken) problem("backup_problem", taken.error());
     return {};
   }
 
@@ -271,18 +255,36 @@ class ScheduledRound {
     return may_wait ? false : update(path_of(archive), Archive::Gaps::allow);
   }
 
-  // A new archive begins with a copy of a snapshot and the log since then, which may be as large as the snapshot.
-  bool is_long(const Stored& archive) const {
-    const fs::path path = path_of(archive);
-    return bytes_in(path / storage::kJournalDirectory) >
-           std::max(static_cast<uint64_t>(options_.log_bytes_max), 4 * bytes_in(path / backup::kSnapshotDirectory));
+  static Index newest_snapshot_in(env::Files& files) {
+    const auto snapshots = backup::complete_snapshots(files);
+    return !snapshots || snapshots->empty() ? Index() : snapshots->back().meta.index;
   }
 
-  Result<> begin_archive(const Stored& archive, const std::optional<Stored>& previous) {
+  // A new archive begins with a copy of the replica's newest snapshot and of the log since then. It is worth its space
+  // only if that leaves out most of the present archive's log, so an idle cell never gets one.
+  Result<> renew_if_long(const Stored& archive) {
+    const fs::path path = path_of(archive);
+    if (bytes_in(path / storage::kJournalDirectory) <=
+        std::max(static_cast<uint64_t>(options_.log_bytes_max), 4 * bytes_in(path / backup::kSnapshotDirectory))) {
+      return {};
+    }
+    const auto files = os::Files::open_directory(path);
+    if (!files) return std::unexpected(files.error());
+    const Index begin = newest_snapshot_in(**files), end = std::max(begin, backup::recorded_end(**files));
+    const Index middle = begin + (end - begin) / 2;
+    if (newest_snapshot_in(source_->data()) <= middle) return {};
+    return begin_archive(next(/*is_archive=*/true), archive, middle.next());
+  }
+
+  Result<> begin_archive(const Stored& archive, const std::optional<Stored>& previous, Index snapshot_min = {}) {
     auto beside = Beside::begin(path_of(archive));
     if (!beside) return std::unexpected(beside.error());
     if (const auto begun = update(beside->directory(), Archive::Gaps::allow); !begun)
       return std::unexpected(begun.error());
+    // The replica's newest snapshot may have turned out to be damaged.
+    const auto files = os::Files::open_directory(beside->directory());
+    if (!files || newest_snapshot_in(**files) < snapshot_min)
+      return files ? Result<>() : std::unexpected(files.error());
     const auto overlaps = previous ? update(path_of(*previous), Archive::Gaps::avoid) : true;
     if (!overlaps) return std::unexpected(overlaps.error());
     return *overlaps ? beside->finish(beside->directory()) : Result<>();  // otherwise the previous one goes on
@@ -299,55 +301,44 @@ class ScheduledRound {
 
   // --- backups
 
-  // The backup is made from the archive, which proves that the archive can be restored too. Returns no file if the
-  // archive does not have that transaction yet, or begins after it.
-  Result<std::optional<storage::SnapshotFile>> write_backup(const Stored& archive, const LiveState& live,
-                                                            env::Files& target) const {
-    const auto from = Source::open(path_of(archive), "");
-    if (!from) return std::unexpected(from.error());
-    auto held = from->read_at({.zxid_max = live.zxid});
-    if (!held && held.error().kind == ErrorKind::limit) {
-      const auto history = from->history(backup::CheckSnapshots::needed);
-      if (history && history->complete && history->damage.empty()) return std::nullopt;
-      return fail(ErrorKind::corrupt, path_of(archive) + ": the archive is damaged (see conclave backup verify)");
-    }
-    if (!held) return std::unexpected(held.error());
-    if (held->service->digest() != live.digest) {
-      return fail(ErrorKind::corrupt, fmt::format("{}: the archive and the running replica have different digests at "
-                                                  "transaction {:#x}",
-                                                  path_of(archive), live.zxid.value));
-    }
-    held->at.taken_ms = now_ms_;
-    return backup::write_state(target, "state", held->at, *held->service, {});
-  }
-
-  Result<> take_backup(const Stored& archive, const LiveState& live) {
+  Result<> take_backup(const Stored& archive) {
     Stored stored = next(/*is_archive=*/false);
     auto beside = Beside::begin(path_of(stored));
     if (!beside) return std::unexpected(beside.error());
-    const auto files = os::Files::open_directory(beside->directory());
-    if (!files) return std::unexpected(files.error());
-    const auto written = write_backup(archive, live, **files);
-    if (!written || !*written) return written ? Result<>() : std::unexpected(written.error());
-    const std::string name = "state/" + (*written)->name, path = beside->directory() + "/" + name;
-    if (auto same = verify(**files, name, path, live); !same) return same;
-    if (auto named = beside->finish(path); !named) return named;
+    // Under load, a large snapshot takes minutes. The next round reports an error of the archive.
+    const os::Clock clock;
+    const auto keep_archiving = [&, due = clock.now() + options_.archive_every]() mutable {
+      if (clock.now() < due) return;
+      if (update(path_of(archive), Archive::Gaps::avoid).value_or(false)) {
+        (void)set_mark(kArchivedMark, with_self(kArchivedMark));
+      }
+      due = clock.now() + options_.archive_every;
+    };
+    if (auto saved = save_fresh_snapshot(*source_, beside->directory(), "state", keep_archiving); !saved) {
+      return std::unexpected(saved.error());
+    }
+    if (auto named = beside->finish(beside->directory() + "/state"); !named) return named;
     has_verified_ = true;
     report_ += fmt::format("saved\t{}\n", printable(path_of(stored)));
     stored.is_archive = true;
-    const auto begun = begin_archive(stored, archive);
+    source_->wait_until_written();  // The previous archive must reach the snapshot with which the new one begins.
+    const auto begun = is_intact(archive) ? begin_archive(stored, archive) : replace_damaged(archive, stored);
     const auto removed = remove_expired();  // also if the disk was too full for the new archive
     return begun ? removed : begun;
   }
 
-  static Result<> verify(env::Files& files, const std::string& name, const std::string& path, const LiveState& live) {
-    // It is read from the storage, not from the page cache.
-    posix_fadvise(os::Fd(::open(path.c_str(), O_RDONLY | O_CLOEXEC)).get(), 0, 0, POSIX_FADV_DONTNEED);
-    state::Service service;
-    const auto loaded = backup::load_state(files, name, service);
-    if (loaded && service.digest() == live.digest) return {};
-    return fail(ErrorKind::io, fmt::format("the new backup could not be read back: {}",
-                                           loaded ? "it has another digest" : loaded.error().message));
+  bool is_intact(const Stored& archive) const {
+    const auto source = Source::open(path_of(archive), "");
+    const auto history = source ? source->history(backup::CheckSnapshots::needed) : std::unexpected(source.error());
+    return history ? history->complete && history->damage.empty() : !is_damage(history.error());
+  }
+
+  // Always returns an error.
+  Result<> replace_damaged(const Stored& damaged, const Stored& successor) {
+    if (auto marked = set_mark(kGapMark); !marked) return marked;
+    if (auto begun = begin_archive(successor, std::nullopt); !begun) return begun;
+    return fail(ErrorKind::corrupt,
+                path_of(damaged) + ": the archive is damaged (see conclave backup verify); a new archive was started");
   }
 
   void problem(std::string_view key, const Error& error) {

@@ -70,16 +70,22 @@ void Loader::take_lease(Decoder& in) {
   codec::get(in, &grant);
   const bool fits = grant.lease != 0 && grant.ttl_seconds >= kTtlSecondsMin && grant.ttl_seconds <= kTtlSecondsMax;
   if (!fits || keyspace_.leases().contains(grant.lease)) return in.fault();
-  keyspace_.apply(grant);
+  if (visit_) {
+    keyspace_.leases_digest_ += Keyspace::digest_of(grant.lease, grant.ttl_seconds);
+  } else {
+    keyspace_.apply(grant);
+  }
 }
 
 void Loader::take_base(Decoder& in) {
   const Entry entry = get_entry(in);
-  const bool in_order = keyspace_.keys_.empty() || (*keyspace_.keys_.rbegin())->name() < entry.key;
+  const bool in_order = last_base_key_ < entry.key;
   if (!in.ok() || !is_plausible(entry) || entry.version == 0 || entry.mod_revision >= keyspace_.compacted() ||
       !in_order) {
     return in.fault();
   }
+  last_base_key_ = entry.key;
+  if (visit_) return visit_(entry, /*is_change=*/false);
   add(entry);
 }
 
@@ -90,12 +96,18 @@ void Loader::take_change(Decoder& in) {
     return in.fault();
   }
   last_revision_ = entry.mod_revision;
+  if (visit_) return visit_(entry, /*is_change=*/true);
   keyspace_.add_to_history(add(entry));
 }
 
 void Loader::take_checkpoint(Decoder& in) {
   Checkpoint checkpoint;
   codec::get(in, &checkpoint);
+  if (visit_) {
+    if (checkpoint.seconds_left <= 0) return in.fault();
+    keyspace_.checkpoints_digest_ += Keyspace::digest_of(checkpoint.lease, -checkpoint.seconds_left);
+    return;
+  }
   const auto lease = keyspace_.leases().find(checkpoint.lease);
   const bool fits = lease != keyspace_.leases().end() && checkpoint.seconds_left > 0 &&
                     checkpoint.seconds_left < lease->second.ttl_seconds;

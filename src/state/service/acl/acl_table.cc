@@ -19,6 +19,10 @@ Bytes AclTable::key_of(const Acl& acl) {
   return key;
 }
 
+uint64_t AclTable::hash_of(const Acl& acl) {
+  return xxh3_64(key_of(acl));
+}
+
 // Its texts are there twice: in the list, and in its key.
 uint64_t AclTable::memory_bytes_of(const Acl& acl) {
   constexpr uint64_t kListBytes = 192;
@@ -100,7 +104,7 @@ uint32_t AclTable::after(uint32_t id) const {
 }
 
 bool AclTable::is_intact(uint32_t id) const {
-  return xxh3_64(key_of(*get(id))) == hash(id);
+  return hash_of(*get(id)) == hash(id);
 }
 
 void AclTable::clear(Discarded& discarded) {

@@ -35,6 +35,7 @@ class AclTable {
   const AclIndex* index_of(const Acl& acl) const;
   // The hash of the contents: the same on every replica.
   uint64_t hash(uint32_t id) const { return entry(id).hash; }
+  static uint64_t hash_of(const Acl& acl);
 
   size_t size() const { return ids_.size(); }
   bool has(const Acl& acl) const { return ids_.contains(key_of(acl)); }

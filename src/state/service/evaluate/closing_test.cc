@@ -2,6 +2,7 @@
 // S3, B46.
 #include <gtest/gtest.h>
 
+#include "state/service/testing/loading.h"
 #include "state/service/testing/support.h"
 
 namespace conclave::state {

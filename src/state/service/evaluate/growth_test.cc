@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "base/random.h"
+#include "state/service/testing/loading.h"
 #include "state/service/testing/support.h"
 
 namespace conclave::state {

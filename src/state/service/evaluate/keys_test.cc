@@ -3,6 +3,7 @@
 
 #include "state/keys/testing/master.h"
 #include "state/service/scrub/scrub.h"
+#include "state/service/testing/loading.h"
 #include "state/service/testing/support.h"
 
 namespace conclave::state::testing {
@@ -34,6 +35,7 @@ TEST(KeysInServiceTest, TheyAreInTheDigestAndInASnapshotThatIsTakenWhileTheyChan
   Service loaded;
   ASSERT_TRUE(load(loaded, bytes, 3));
   EXPECT_EQ(loaded.digest(), digest);
+  expect_summary_in_rounds(loaded, bytes, 1);
   EXPECT_EQ(loaded.keyspace().find("a")->value(), "value");
   EXPECT_EQ(loaded.keyspace().leases().at(7).keys.size(), 3U);
 }

@@ -1,6 +1,7 @@
 // Chubby's kinds of nodes beside ZooKeeper's, and ACLs that are inherited: CH-21, CH-23, CH-25.
 #include <gtest/gtest.h>
 
+#include "state/service/testing/loading.h"
 #include "state/service/testing/support.h"
 
 namespace conclave::state {

@@ -1,6 +1,7 @@
 // Locks through requests, facts and the life of sessions and nodes: CH-24, CH-27, CH-31, CH-35, CH-36, CH-39.
 #include <gtest/gtest.h>
 
+#include "state/service/testing/loading.h"
 #include "state/service/testing/support.h"
 
 namespace conclave::state::locks_test {

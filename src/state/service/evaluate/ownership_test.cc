@@ -1,6 +1,7 @@
 // Who may ask for a session (S4): its owner, which is the replica where it was opened or last resumed.
 #include <gtest/gtest.h>
 
+#include "state/service/testing/loading.h"
 #include "state/service/testing/support.h"
 
 namespace conclave::state {

@@ -1,6 +1,7 @@
 // The secret of a cell: brought by the first fact that finds none, the same for ever and everywhere (CH-30).
 #include <gtest/gtest.h>
 
+#include "state/service/testing/loading.h"
 #include "state/service/testing/support.h"
 
 namespace conclave::state {

@@ -1,6 +1,7 @@
 // What opens, ends and asks for sessions: effects and errors. ZK-05.
 #include <gtest/gtest.h>
 
+#include "state/service/testing/loading.h"
 #include "state/service/testing/support.h"
 
 namespace conclave::state {

@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 #include <map>
 
+#include "state/service/testing/loading.h"
 #include "state/service/testing/populated_cell.h"
 
 namespace conclave::state::tables_test {

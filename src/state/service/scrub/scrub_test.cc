@@ -5,6 +5,7 @@
 
 #include "state/service/scrub/state_dump.h"
 #include "state/service/scrub/tampering.h"
+#include "state/service/testing/loading.h"
 #include "state/service/testing/workload.h"
 
 namespace conclave::state {

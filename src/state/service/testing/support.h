@@ -92,11 +92,4 @@ inline Bytes snapshot_of(SnapshotCursor& cursor, size_t chunk = 1 << 16) {
   return out;
 }
 
-inline Result<> load(Service& service, BytesView bytes, size_t chunk = 1 << 16) {
-  auto loader = service.begin_load();
-  for (; !bytes.empty(); bytes.remove_prefix(std::min(chunk, bytes.size())))
-    if (auto fed = loader->feed(bytes.substr(0, chunk)); !fed) return fed;
-  return loader->finish();
-}
-
 }  // namespace conclave::state::testing

@@ -1,6 +1,7 @@
 // Paths and transactions are as long as a request may be, and cost no more than their length.
 #include <gtest/gtest.h>
 
+#include "state/service/testing/loading.h"
 #include "state/service/testing/support.h"
 #include "state/tree/tree.h"
 
