@@ -115,6 +115,10 @@ TEST(ZooValues, HttpIsAsZooKeepersAdminServerAndItsProviderForPrometheus) {
   EXPECT_THAT(load("metricsProvider.className=org.example.Mine").warnings,
               ElementsAre(HasSubstr("Conclave cannot load Java classes")));
   EXPECT_THAT(load("admin.forceHttps=true").errors, ElementsAre(HasSubstr("this security feature is not supported")));
+  EXPECT_THAT(load("admin.needClientAuth=true").errors, ElementsAre(HasSubstr("is not supported")));
+  EXPECT_THAT(load("admin.needClientAuth=false").errors, IsEmpty());
+  EXPECT_THAT(load("DigestAuthenticationProvider.enabled=false").errors, ElementsAre(HasSubstr("cannot be disabled")));
+  EXPECT_THAT(load("DigestAuthenticationProvider.enabled=true").errors, IsEmpty());
 }
 
 TEST(ZooValues, SessionLimitsAreCountedInTicksForMinusOneOnly) {

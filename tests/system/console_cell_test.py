@@ -177,7 +177,8 @@ def https():
 
         page = Page(port, renew())
         cell.settings |= {"conclave.http.tls_port": port, "conclave.http.tls_address": HOST,
-                          "conclave.tls.certificate": pem}
+                          "conclave.tls.certificate": pem,
+                          "conclave.tls.ciphers": "TLS_AES_256_GCM_SHA384,TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384"}
         cell.configure(cell.replicas[1])
         cell.start()
         cell.wait_open()
@@ -191,6 +192,12 @@ def https():
         expect(page.refused("/v1/nodes") == 401, "the token of a digest login over HTTPS")
         page.log_in(*SUPER_LOGIN)
         expect(page.change(what="create", path="/remote")[0] == 200, "a change over HTTPS")
+        for bits, code in ((256, 0), (128, 1)):
+            for offer in (("-tls1_3", "-ciphersuites", f"TLS_AES_{bits}_GCM_SHA{bits + 128}"),
+                          ("-tls1_2", "-cipher", f"ECDHE-RSA-AES{bits}-GCM-SHA{bits + 128}")):
+                done = subprocess.run(["openssl", "s_client", "-connect", f"{HOST}:{port}", *offer], input=b"",
+                                      capture_output=True, timeout=SOON_S, check=False)
+                expect(done.returncode == code, f"tls.ciphers does not decide about {offer}: {done.stderr}")
 
         page.tls = renew()
 
@@ -226,6 +233,8 @@ def proxy():
                "the same address from a proxy with a dual-stack socket")
         expect(page.ask("GET", "/v1/nodes", **forwarded("::ffff:198.51.100.9"))[0] == 401,
                "another address from that proxy")
+        for address in "192.0.2.7:4711", "[::ffff:192.0.2.7]:4711":
+            expect(page.ask("GET", "/v1/nodes", **forwarded(address))[0] == 200, f"the same address as {address}")
 
 
 def logins():
@@ -234,11 +243,15 @@ def logins():
         jaas = cell.directory / "jaas.conf"
         jaas.touch(0o600)
         jaas.write_text('Server { DigestLoginModule required user_alice="pw" user_super="other"; };')
-        cell.settings["conclave.login.users"] = jaas
+        audit = cell.directory / "audit.log"
+        cell.settings |= {"conclave.login.users": jaas, "audit.enable": "true", "conclave.audit.file": audit,
+                          "conclave.audit.operations": "*"}
         cell.configure(cell.replicas[1])
         cell.start()
         cell.wait_open()
         alice = cell.page(1, "alice", "pw")
+        wait_for(lambda: any("alice" in line and "authenticate" in line and "success" in line
+                             for line in audit.read_text().splitlines()), SOON_S, audit.read_text)
         cell.page(1, *SUPER_LOGIN)  # by the super digest, although the file has another password
         for _ in range(16):
             cell.page(1, "greedy", "pw")

@@ -138,6 +138,7 @@ def joins() -> None:
         cell.kill(3)
         cell.wait_in_step(1, 2, 4)
         refused("witnesses alone would be a majority", "member", "remove", *servers, 1, 2)
+        refused("Nothing was changed", "member", "replace", *servers, 4, cell.spec(4, ":participant"))
 
         def row(name: str, *command: object) -> list[str]:
             lines = conclave(*command)[1].splitlines()

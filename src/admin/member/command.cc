@@ -123,6 +123,19 @@ Result<> mark_as_spare(const MemberOptions& options, int64_t id) {
               fmt::format("replica {0} is a member, but not a spare yet: run `conclave repair mark {0} spare`", id));
 }
 
+// A member that keeps its ID is removed first, so the master would notice a wrong role too late.
+Result<> check_role(const MemberOptions& options, const ServerLine& server) {
+  const std::vector<env::Address> address = addresses_to_ask({.servers = {server}}, options);
+  const CellReport cell = ask_replicas(address, options.tls, Duration::seconds(2), options.auth).value_or(CellReport());
+  const ReplicaReport* const running = cell.find(server.id);
+  if (running == nullptr || running->is_witness() == server.witness) return {};
+  return fail(ErrorKind::invalid_argument,
+              fmt::format("{} runs as {}, but would be added as {}. Nothing was changed: give its role in the command, "
+                          "or correct its configuration",
+                          running->name(), server.witness ? "a full replica" : "a witness",
+                          server.witness ? "a witness" : "a full replica"));
+}
+
 // Unless a role is given, the new member inherits the old one's role. A learner counts as a voter.
 int run_replace(const MemberArguments& arguments) {
   const auto options = read_options(arguments);
@@ -137,7 +150,10 @@ int run_replace(const MemberArguments& arguments) {
     const auto old = std::ranges::find(config.servers, *old_id, &ServerLine::id);
     was_observer = old != config.servers.end() && old->observer && !old->witness;
     spec->role_given |= mark == Mark::learner && old != config.servers.end() && !old->witness;
-    return plan_replace(config, *old_id, *spec);
+    auto plan = plan_replace(config, *old_id, *spec);
+    if (!plan || spec->server.id != *old_id) return plan;
+    const auto has_role = check_role(*options, plan->steps.back().joining.front());
+    return has_role ? plan : std::unexpected(has_role.error());
   });
   if (code == 0 && was_observer && !mark) {
     fmt::print(

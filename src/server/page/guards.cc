@@ -39,7 +39,14 @@ bool is_over_tls(const HttpRequest& request, const PageDoor& door) {
 // If a proxy does not name the browser, `ip` access lists must not take the proxy for it.
 env::Address browser_of(const HttpRequest& request, const PageDoor& door) {
   if (!is_from_proxy(request, door.proxies)) return request.from;
-  const std::string named = login::ip_id(forwarded(request, "X-Forwarded-For"));
+  std::string_view address = forwarded(request, "X-Forwarded-For");
+  // Some proxies append the port, as in 10.0.0.1:4711 and [::1]:4711.
+  if (address.starts_with('[')) {
+    address = address.substr(1, address.find(']') - 1);
+  } else if (std::ranges::count(address, ':') == 1) {
+    address = address.substr(0, address.find(':'));
+  }
+  const std::string named = login::ip_id(address);
   return {state::parse_ip(named) ? named : "0.0.0.0", request.from.port};
 }
 

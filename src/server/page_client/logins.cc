@@ -118,21 +118,26 @@ void PageLogins::accept(Claim claim, std::string_view scheme) {
     checks_.guesses().note_wrong(claim.guesser, claim.user, claim.fingerprint, clock_.now());
     return refuse(claim);
   }
+  record(audit::Result::success, claim.who, claim.host);
   claim.done(Proved{.name = std::string(scheme) + ":" + claim.user,
                     .who = std::move(claim.who),
                     .holds = [this, user = claim.user, mark = claim.mark] { return mark_of(user) == mark; }});
 }
 
+void PageLogins::record(audit::Result result, state::Identities who, const std::string& host) const {
+  audit::Log* const audit = rules_.audit_log;
+  if (audit == nullptr || !audit->wants(audit::Operation::authenticate, "")) return;
+  who.push_back({.scheme = "ip", .id = host});
+  audit->add({.operation = audit::Operation::authenticate,
+              .result = result,
+              .who = std::move(who),
+              .reason = result == audit::Result::failure ? "wrong user or password" : ""});
+}
+
 // The log does not name the user, which may be a password.
 void PageLogins::refuse(const Claim& claim) const {
   log::info("page", "refused a login", {{"client", claim.host}});
-  audit::Log* const audit = rules_.audit_log;
-  if (audit != nullptr && audit->wants(audit::Operation::authenticate, "")) {
-    audit->add({.operation = audit::Operation::authenticate,
-                .result = audit::Result::failure,
-                .who = {{.scheme = "ip", .id = claim.host}},
-                .reason = "wrong user or password"});
-  }
+  record(audit::Result::failure, {}, claim.host);
   claim.done(std::unexpected(refusal(401, "wrong user or password")));
 }
 

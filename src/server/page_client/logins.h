@@ -76,6 +76,7 @@ class PageLogins {
   // `scheme`: of the identity that the password proves.
   void accept(Claim claim, std::string_view scheme);
   void refuse(const Claim& claim) const;
+  void record(audit::Result result, state::Identities who, const std::string& host) const;
 
   const env::Clock& clock_;
   const Rules rules_;

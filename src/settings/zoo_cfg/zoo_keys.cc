@@ -144,6 +144,7 @@ constexpr IgnoredKey kIgnored[] = {
 // Keys whose value asks for a protection: ignoring them would leave a door open that the operator believes shut.
 constexpr std::string_view kRefusedWhenTrue[] = {
     "admin.forceHttps",
+    "admin.needClientAuth",
     "quorum.auth.enableSasl",
     "quorum.auth.learnerRequireSasl",
     "quorum.auth.serverRequireSasl",
@@ -180,6 +181,11 @@ ZooKeyAnswer answer_zoo_key(std::string_view key, std::string_view value) {
       return {ZooKeyVerdict::refused,
               "this security feature is not supported; change the setting to false to run without the feature"};
     return {ZooKeyVerdict::ignored, "Conclave does not support this feature"};
+  }
+  if (key == "DigestAuthenticationProvider.enabled" && !on) {
+    return {ZooKeyVerdict::refused,
+            "digest authentication cannot be disabled; remove the setting, and require another scheme with "
+            "enforce.auth.enabled and enforce.auth.schemes"};
   }
   for (const IgnoredKey& ignored : kIgnored) {
     if (matches(ignored.key, key)) return {ZooKeyVerdict::ignored, ignored.reason};
