@@ -17,6 +17,16 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} does not serve clients."
           description: Run `conclave doctor`.
+      # Only the master reports this metric, and a cell with fewer than three voters never tolerates a failure.
+      - alert: ConclaveNoFailureTolerated
+        expr: >-
+          max by (job) (max_over_time(conclave_failures_tolerated[1m])) == 0
+          and max by (job) (max_over_time(quorum_size[1m])) > 2
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "One more failure would stop the cell {{ $labels.job }}."
+          description: Do not restart any replica. Run `conclave doctor`, which names the fix.
       - alert: ConclaveReplicaFailed
         expr: >-
           max by (job, replica, cause, peer)

@@ -22,6 +22,7 @@ RISING = "0+1x70"
 FAULTS = [
     ("ConclaveServerDown", "up", 0),
     ("ConclaveNotServing", "conclave_serving", 0),
+    ("ConclaveNoFailureTolerated", "conclave_failures_tolerated", 0),
     ("ConclaveReplicaFailed", "conclave_problem", 1),
     ("ConclaveVoterMissing", "synced_followers", 1),
     ("ConclaveMasterChanged", "election_time_count", RISING),
@@ -77,6 +78,15 @@ def flapping(unreachable, link_down, firing):
     return scenario([], firing) | {"input_series": series}
 
 
+def changing_masters(voters, firing):
+    """Two replicas take turns as the master of a cell that tolerates no failure."""
+    series = [{"series": f'{name}{{job="conclave",instance="{instance}"}}',
+               "values": " ".join([pattern.replace("_", "stale").replace("V", str(value))] * 20)}
+              for name, value in (("conclave_failures_tolerated", 0), ("quorum_size", voters))
+              for instance, pattern in (("a", "V V _ _"), ("b", "_ _ V V"))]
+    return scenario([], firing) | {"input_series": series}
+
+
 def promtool(*arguments):
     done = subprocess.run([promtool_program(), *map(str, arguments)], capture_output=True, text=True, check=False)
     expect(done.returncode == 0, done.stdout + done.stderr)
@@ -93,7 +103,8 @@ def rules():
             samples = scrape(cell, cell.wait_serving())
             is_backed_up = all((f"conclave_backup_{name}_seconds", "", "0") not in samples
                                for name in ("time", "archive_time"))
-            return ("synced_followers", "", "2") in samples and is_backed_up and samples
+            is_whole = {("synced_followers", "", "2"), ("conclave_failures_tolerated", "", "1")} <= set(samples)
+            return is_whole and is_backed_up and samples
 
         samples = wait_for(healthy_master, 30, "a master with two followers and a backup", 0.2)
         scenarios = [scenario(samples, alert, **{name: value}) for alert, name, value in FAULTS]
@@ -102,7 +113,8 @@ def rules():
         degraded = [("conclave_problem", 'replica="2",cause="disk_low"', 1)]
         scenarios.append(scenario(degraded, "ConclaveReplicaDegraded", conclave_problem=1))
         scenarios += [flapping("1 _ _", "_ 1 _", "ConclaveReplicaFlapping"),
-                      flapping("1 _ _ _ _ _", "_ _ _ 1 _ _", None)]
+                      flapping("1 _ _ _ _ _", "_ _ _ 1 _ _", None),
+                      changing_masters(3, "ConclaveNoFailureTolerated"), changing_masters(1, None)]
         tests = cell.directory / "tests.yml"
         tests.write_text(json.dumps({"rule_files": [str(RULES)], "tests": scenarios}))
         promtool("test", "rules", tests)
