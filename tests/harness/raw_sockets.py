@@ -14,6 +14,6 @@ def frame(body: bytes) -> bytes:
     return struct.pack(">i", len(body)) + body
 
 
-def connect_request() -> bytes:
+def connect_request(timeout_ms: int = 10_000) -> bytes:
     """As clients of ZooKeeper begin."""
-    return frame(struct.pack(">iqiqi", 0, 0, 10_000, 0, 16) + bytes(16) + b"\0")
+    return frame(struct.pack(">iqiqi", 0, 0, timeout_ms, 0, 16) + bytes(16) + b"\0")

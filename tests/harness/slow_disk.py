@@ -1,4 +1,7 @@
-"""Delays a replica's syncs by 200 ms while its directory has a file `slow`, and blocks them while it has `hang`."""
+"""Delays a replica's syncs by 200 ms while its directory has a file `slow`, and blocks them while it has `hang`.
+
+While it has `read-only`, durable writes fail.
+"""
 import pathlib
 import subprocess
 
@@ -7,6 +10,7 @@ from harness.cell import Cell
 SLOW_DISK = r"""
 #define _GNU_SOURCE
 #include <dlfcn.h>
+#include <errno.h>
 #include <stdlib.h>
 #include <sys/uio.h>
 #include <unistd.h>
@@ -14,9 +18,14 @@ static void delay(void) {
   while (access(getenv("HANG_FILE") ?: "hang", F_OK) == 0) usleep(10000);
   if (access("slow", F_OK) == 0) usleep(200000);
 }
-int fdatasync(int fd) { delay(); return ((int (*)(int))dlsym(RTLD_NEXT, "fdatasync"))(fd); }
+int fdatasync(int fd) {
+  delay();
+  if (access("read-only", F_OK) == 0) return errno = EROFS, -1;
+  return ((int (*)(int))dlsym(RTLD_NEXT, "fdatasync"))(fd);
+}
 ssize_t pwritev2(int fd, const struct iovec* parts, int count, off_t at, int flags) {
   delay();
+  if (access("read-only", F_OK) == 0) return errno = EROFS, -1;
   return ((__typeof__(&pwritev2))dlsym(RTLD_NEXT, "pwritev2"))(fd, parts, count, at, flags);
 }
 """

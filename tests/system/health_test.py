@@ -9,7 +9,6 @@ import os
 import re
 import shutil
 import signal
-import subprocess
 import sys
 
 from harness.cases import expect, run_chosen
@@ -18,17 +17,12 @@ from harness.commands import run
 from harness.console import Page
 from harness.debian_packages import promtool_program
 from harness.kazoo_clients import Kazoo, started
+from harness.probed_cell import enter_namespaces, output
 from harness.program import Program
 from harness.slow_disk import preload_slow_disk
 from harness.superuser import AS_SUPER, SUPER_DIGEST
 
 DEADLINE_S = 40
-
-
-def output(*command):
-    done = subprocess.run(list(map(str, command)), capture_output=True, text=True, check=False)
-    expect(done.returncode == 0, done.stdout + done.stderr)
-    return done.stdout
 
 
 @contextlib.contextmanager
@@ -217,9 +211,7 @@ CASES = {case.__name__: case for case in (healthy_under_load, hung_disk, full_di
                                           no_lock_service, limits, without_mntr)}
 
 if __name__ == "__main__":
-    if "CONCLAVE_IN_NAMESPACE" not in os.environ and "--list" not in sys.argv:
+    if "--list" not in sys.argv:
         promtool_program()  # It cannot be downloaded from inside.
-        os.execvpe("unshare", ["unshare", "--map-root-user", "--net", "--mount", "sh", "-c",
-                               'ip link set lo up && exec "$@"', "sh", sys.executable, "-B", *sys.argv],
-                   os.environ | {"CONCLAVE_IN_NAMESPACE": "1"})
+    enter_namespaces("--map-root-user")
     sys.exit(run_chosen(CASES, __doc__))

@@ -23,8 +23,9 @@ from contextlib import contextmanager
 from harness.cases import expect, run_chosen
 from harness.cell import conclave_binary, wait_for
 from harness.curator_probe import curator
+from harness.probed_cell import outrun_log, slow_loopback
 from harness.steady_writer import SteadyWriter
-from harness.timing import election_toml
+from harness.timing import election_toml, expect_within
 
 HOSTS = "127.0.1.1{}"
 DEADLINE_S = 60
@@ -216,7 +217,31 @@ def changed_objects() -> None:
         pods.expect_voters(3)
 
 
-CASES = {"members": members, "no_second_cell": no_second_cell, "changed_objects": changed_objects}
+def rolling_restart() -> str:
+    """As the StatefulSet does it, while the first pod needs a snapshot that takes about five seconds to send."""
+    with some_pods() as pods:
+        (pods.folder / "own.toml").write_text(
+            "[storage]\nsegment_bytes = 1048576\nsnapshot_bytes = 1048576\nlog_bytes_in_memory = 1048576\n"
+            f"entries_kept_in_memory = 10\nsnapshot_share_percent = 0\n[consensus]\n{election_toml()}")
+        pods.start(0, 1, 2)
+        pods.expect_voters(3)
+        hosts = ",".join(HOSTS.format(n) for n in range(3))
+        pods.stop(2)
+        outrun_log(hosts, 24)
+        writer = SteadyWriter(hosts)
+        with slow_loopback(40):
+            for n in (2, 1, 0):
+                if n in pods.running:
+                    pods.stop(n)
+                pods.start(n)
+                wait_for(lambda: pods.is_ready(n), DEADLINE_S, f"pod {n} is ready", 0.1)
+                expect(n != 2 or "state replaced by a snapshot" in pods.log(n), "it is ready without the snapshot")
+            found = writer.finish()
+        expect_within(writer.longest_wait_s, 2, "a write")
+        return found
+
+
+CASES = {case.__name__: case for case in (members, no_second_cell, changed_objects, rolling_restart)}
 
 if __name__ == "__main__":
     if INSIDE not in os.environ:

@@ -129,10 +129,17 @@ RUNS = {
     "peer_tls": [Run(FULL, 150),
                  Run(LATENCY, 100, only=("moves",))],
     "permissions": [Run(FULL, 120)],
+    "pod": [Run(FULL, 200),
+            Run(LATENCY, 100, only=("rolling_restart",))],
     "proxy": [Run(FULL, 150, threads=True),
               Run(RELEASES, 200, only=("releases",), threads=True)],
     "python_habits": [Run(FULL, 200),
                       Run(LATENCY, 60, only=("lost_gateway",))],
+    "readiness": [Run(FULL, 300),
+                  Run(ENGINES, 600, only=("all_faults",)),
+                  Run(ENGINES, 600, "--seed 2", only=("all_faults",), engine="raft"),
+                  Run(ENGINES, 600, "--seed 3", only=("all_faults",), engine="zab"),
+                  Run(LATENCY, 120, only=("rolling_by_ready", "rolling_by_etcdctl"))],
     "reference": [Run(FULL, 150)],
     "registry": [Run(FULL, 200),
                  Run(LATENCY, 100, only=("meet", "killed"))],
@@ -176,6 +183,7 @@ RUNS = {
     # Parts of ./dev test --long start the following programs without pytest (tools/dev/long.sh).
     "coredns": [],
     "ensemble": [],
+    "file_systems": [],
     "memory_limit": [],
 }
 

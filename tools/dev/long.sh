@@ -1,7 +1,7 @@
 # ./dev test --long: the checks that CI has no time for (docs/internals/testing.md). Each part is the function long_PART.
 
 LONG_PARTS=(simulation plants engines latency slow traces fuzz analyzer releases asan tsan threads races packages
-  release image kubernetes applications debian13 arm64 peers consistency memory budgets backups lab)
+  release image kubernetes applications debian13 arm64 peers consistency memory budgets backups lab files)
 RACE_TESTS=({threads,tls,secure_clients,lock_tls,peer_tls,sasl,client,clients/clients,words,manners,etcdctl,proxy}_test.py
   failover)
 
@@ -75,6 +75,12 @@ long_budgets() {
 long_backups() {
   setup_groups full && build_preset release conclave &&
     "$PYTHON" -B -u "$ROOT/tests/system/scheduled_backup_test.py" --only under_faults --seconds 600 --points 20
+}
+
+long_files() {
+  setup_groups file-systems && build_preset release conclave replica_test &&
+    CONCLAVE_ALL_FILE_ERRORS=1 "$ROOT/build/release/src/replica_test" --gtest_filter='*FileErrors*' &&
+    as_root "$PYTHON" -B -u "$ROOT/tests/system/file_systems_test.py"
 }
 
 long_lab() {
