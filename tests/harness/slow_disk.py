@@ -1,6 +1,6 @@
 """Delays a replica's syncs by 200 ms while its directory has a file `slow`, and blocks them while it has `hang`.
 
-While it has `read-only`, durable writes fail.
+While it has `read-only`, durable writes fail. While it has `no-snapshots`, the server has no space for snapshots.
 """
 import pathlib
 import subprocess
@@ -12,6 +12,8 @@ SLOW_DISK = r"""
 #include <dlfcn.h>
 #include <errno.h>
 #include <stdlib.h>
+#include <string.h>
+#include <sys/prctl.h>
 #include <sys/uio.h>
 #include <unistd.h>
 static void delay(void) {
@@ -19,6 +21,9 @@ static void delay(void) {
   if (access("slow", F_OK) == 0) usleep(200000);
 }
 int fdatasync(int fd) {
+  char thread[16] = "";
+  prctl(PR_GET_NAME, thread);
+  if (strcmp(thread, "snapshots") == 0 && access("no-snapshots", F_OK) == 0) return errno = ENOSPC, -1;
   delay();
   if (access("read-only", F_OK) == 0) return errno = EROFS, -1;
   return ((int (*)(int))dlsym(RTLD_NEXT, "fdatasync"))(fd);

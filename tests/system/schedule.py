@@ -181,6 +181,7 @@ RUNS = {
     "zk_regression": [Run(RELEASES, 300, SEED)],
     "zoo_cfg": [Run(FULL, 100)],
     # Parts of ./dev test --long start the following programs without pytest (tools/dev/long.sh).
+    "backup_at_limit": [],
     "coredns": [],
     "ensemble": [],
     "file_systems": [],

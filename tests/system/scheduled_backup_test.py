@@ -25,6 +25,7 @@ from harness.cell import wait_for
 from harness.commands import incarnation_in, run
 from harness.kazoo_clients import Kazoo, started
 from harness.keys_cell import DEADLINE_S, KeysCell
+from harness.slow_disk import preload_slow_disk
 from harness.superuser import AS_SUPER, SUPER_DIGEST
 from harness.timing import expect_within
 
@@ -228,6 +229,30 @@ def long_log():
         wait_for((backup.parent / "GAP").exists, DEADLINE_S, "the deleted archives are reported as a gap")
 
 
+def snapshot_fails():
+    """A replica that cannot write snapshots is backed up from its log, and a missing archive is started later."""
+    with BackedUpCell(replicas=1, interval_s=3600) as cell:
+        cell.start()
+        cell.wait_open()
+        run("shell", cell.hosts(), "create", "/t")
+        cell.api().put(b"key", b"value")
+        archive = wait_for(lambda: cell.stored("backup"), DEADLINE_S, cell.describe)[0].with_suffix(".archive")
+        wait_for(archive.exists, DEADLINE_S, cell.describe)
+        with (archive.parent / "LOCK").open() as lock:
+            fcntl.flock(lock, fcntl.LOCK_EX)
+            shutil.rmtree(archive)
+        wait_for(archive.exists, DEADLINE_S, "the backup gets its archive")
+        cell.stop()
+        cell.settings["conclave.backup.interval_ms"] = 1000
+        cell.configure(cell.replicas[1])
+        preload_slow_disk(cell)
+        (cell.replicas[1].directory / "no-snapshots").touch()
+        cell.start()
+        backup = shutil.copy(cell.wait_for_backup(), cell.directory)
+        expect("snapshot failed" in cell.logs(), "the replica could take the snapshot")
+        expect(restored(backup) == ({}, {"key": b"value"}), "the backup has other data")
+
+
 def large_state():
     """The data compresses well, and takes more than half of the memory."""
     with BackedUpCell(replicas=1, interval_s=3600) as cell:
@@ -373,7 +398,7 @@ def under_faults(seconds, points, seed):
 
 def main():
     cases = {case.__name__: case for case in (retention, damaged_archive, cut_backup_and_lower_keep, long_log,
-                                              newest_state, without_file_locks, large_state)}
+                                              newest_state, without_file_locks, snapshot_fails, large_state)}
     parser = options([*cases, "under_faults"], __doc__)
     parser.add_argument("--seconds", type=int, default=15, help="of faults (%(default)s)")
     parser.add_argument("--points", type=int, default=4, help="random times to restore (%(default)s)")

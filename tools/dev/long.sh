@@ -74,7 +74,8 @@ long_budgets() {
 
 long_backups() {
   setup_groups full && build_preset release conclave &&
-    "$PYTHON" -B -u "$ROOT/tests/system/scheduled_backup_test.py" --only under_faults --seconds 600 --points 20
+    "$PYTHON" -B -u "$ROOT/tests/system/scheduled_backup_test.py" --only under_faults --seconds 600 --points 20 &&
+    "$PYTHON" -B -u "$ROOT/tests/system/backup_at_limit_test.py"
 }
 
 long_files() {

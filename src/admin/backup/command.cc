@@ -101,6 +101,7 @@ void add_scheduled(CommandLine* backup) {
   add("--log-bytes-max", options->log_bytes_max);
   add("--own-backup", options->own_backup);
   command->add_flag("--may-back-up", options->may_back_up, "set by the server")->hidden();
+  command->add_flag("--may-replay", options->may_replay, "set by the server")->hidden();
   add("--parent", options->parent);
   command->example = "--help";
   command->run = [=] { return run_scheduled_round(*options); };

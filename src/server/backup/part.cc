@@ -18,6 +18,10 @@ constexpr uint64_t kSnapshotsPerArchive = 16;  // an archive's log is limited to
 constexpr Duration kRoundTimeMax = Duration::seconds(3600);
 constexpr Duration kRetryPauseMax = Duration::seconds(300);
 
+bool is_disk_stalled(const wire::admin::ReplicaStatus& status) {
+  return status.progress() != nullptr && status.progress()->ailment == wire::admin::Ailment::disk_stalled;
+}
+
 }  // namespace
 
 void BackupPart::begin() {
@@ -72,10 +76,15 @@ std::vector<std::string> BackupPart::arguments() {
     words.push_back("--own-backup=" + own_backup_);
   }
   if (!own_.journal_directory.empty()) words.push_back("--journal=" + own_.journal_directory);
-  if (world_.env().clock.now() < retry_at_) return words;
+  // A request for a snapshot would block on a disk that hangs, and keep the other replicas from archiving.
+  if (world_.env().clock.now() < retry_at_ || is_disk_stalled(report_of(replica_.replica()))) return words;
   const replica::DigestStatus::Verdict verdict = replica_.replica().status().digests.verdict;
   if (verdict != replica::DigestStatus::Verdict::disputed && verdict != replica::DigestStatus::Verdict::differs) {
     words.emplace_back("--may-back-up");
+    // In a container, running out of memory could kill the replica together with the round.
+    const env::Memory& memory = world_.loop().memory();
+    const size_t needed = memory.total() + memory.limits().unaccounted + state.memory_bytes();
+    if (memory.limits().total == 0 || needed <= memory.limits().total) words.emplace_back("--may-replay");
   } else if (archived_ms_ != 0 && world_.env().clock.wall_ms() - backup_ms_ >= settings_.interval.ms()) {
     on_backup_failed("the state of this replica differs from that of another replica; run conclave doctor");
   }

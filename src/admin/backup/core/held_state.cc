@@ -96,7 +96,7 @@ std::optional<storage::SnapshotFooter> read_footer(env::Files& files, const std:
   const auto end = (*file)->read_at(size - storage::kSnapshotFooterSize, storage::kSnapshotFooterSize);
   if (!header || !end) return std::nullopt;
   const auto footer = storage::decode_snapshot_footer(*end, storage::snapshot_key(*header));
-  return footer && footer->file_bytes == size ? std::optional(*footer) : std::nullopt;
+  return footer && footer->file_bytes == size ? footer : std::nullopt;
 }
 
 }  // namespace

@@ -111,8 +111,17 @@ class ScheduledRound {
     if (!*is_whole) return {};
     ::unlink((directory_ / kWaitingMark).c_str());
     if (auto marked = set_mark(kArchivedMark, with_self(kArchivedMark)); !marked) return marked;
-    if (!options_.may_back_up || !is_backup_due()) return renew_if_long(archive);
-    if (const auto taken = take_backup(archive); !taken) problem("backup_problem", taken.error());
+    std::optional<Stored> last = newest(/*is_archive=*/false);
+    Result<> done;
+    if (options_.may_back_up && is_backup_due()) {
+      done = take_backup(archive);
+    } else if (options_.may_back_up && last && last->number > archive.number) {
+      last->is_archive = true;  // A gap or a full disk has kept the archive of that backup from beginning.
+      done = begin_archive(*last, archive);
+    } else {
+      return renew_if_long(archive);
+    }
+    if (!done) problem("backup_problem", done.error());
     return {};
   }
 
@@ -314,10 +323,12 @@ class ScheduledRound {
       }
       due = clock.now() + options_.archive_every;
     };
-    if (auto saved = save_fresh_snapshot(*source_, beside->directory(), "state", keep_archiving); !saved) {
+    const auto saved = save_fresh_snapshot(*source_, beside->directory(), "state", keep_archiving);
+    if (!saved && (saved.error().kind != ErrorKind::unsupported || !options_.may_replay))
       return std::unexpected(saved.error());
-    }
-    if (auto named = beside->finish(beside->directory() + "/state"); !named) return named;
+    const Result<std::string> name = saved ? Result<std::string>("state") : save_by_replay(beside->directory());
+    if (!name) return std::unexpected(name.error());
+    if (auto named = beside->finish(beside->directory() + "/" + *name); !named) return named;
     has_verified_ = true;
     report_ += fmt::format("saved\t{}\n", printable(path_of(stored)));
     stored.is_archive = true;
@@ -325,6 +336,18 @@ class ScheduledRound {
     const auto begun = is_intact(archive) ? begin_archive(stored, archive) : replace_damaged(archive, stored);
     const auto removed = remove_expired();  // also if the disk was too full for the new archive
     return begun ? removed : begun;
+  }
+
+  // It is for a replica that has no room for a snapshot. Returns the name of the file.
+  Result<std::string> save_by_replay(const std::string& directory) const {
+    const auto files = os::Files::open_directory(directory);
+    auto held = files ? source_->read({}) : std::unexpected(files.error());
+    if (!held) return std::unexpected(held.error());
+    held->at.taken_ms = now_ms_;
+    const auto written = backup::write_state(**files, "state", held->at, *held->service, {});
+    const auto state = written ? read_back(directory, "state/" + written->name) : std::unexpected(written.error());
+    if (!state) return std::unexpected(state.error());
+    return "state/" + written->name;
   }
 
   bool is_intact(const Stored& archive) const {

@@ -2,7 +2,7 @@
 // backup if one is due. The directory is the only state, so replicas that share it take turns under its lock. Blocking.
 //
 // Invariants:
-//   - A backup gets its name only after it was read back and had the digest that the replica had in memory.
+//   - A backup gets its name only after it was read back and had the digest of the state from which it was written.
 //   - A backup is deleted only while `keep` newer ones are there, complete and verified.
 //   - A new archive begins no later than the previous one ends.
 #pragma once
@@ -26,6 +26,7 @@ struct ScheduledOptions {
   int64_t log_bytes_max = 0;  // the limit per archive, which bounds the replay time of a restore
   std::string own_backup;     // the path of the one that this server has taken less than `every` ago, if any
   bool may_back_up = false;   // Otherwise it only archives.
+  bool may_replay = false;    // There is memory for a second copy of the state.
   int64_t parent = 0;         // the round is killed when this process ends
 };
 

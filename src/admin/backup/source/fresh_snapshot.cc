@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <chrono>
 #include <fcntl.h>
+#include <optional>
 #include <thread>
+#include <utility>
 
 #include "admin/backup/core/archive_writer.h"
 #include "os/clock.h"
@@ -12,15 +14,18 @@
 namespace conclave::cli {
 namespace {
 
-constexpr Duration kSnapshotBeginsWithin = Duration::seconds(15);
+constexpr Duration kSnapshotPauseMax = Duration::seconds(15);
 constexpr int kSnapshotRequestsMax = 3;
 
-bool is_writing_snapshot(env::Files& files) {
-  return std::ranges::any_of(files.list(backup::kSnapshotDirectory).value_or(std::vector<std::string>()),
-                             [](const std::string& name) {
-                               const auto parsed = storage::parse_snapshot_name(name, CellId());
-                               return parsed && parsed->kind == storage::SnapshotNameKind::partial;
-                             });
+// Returns nothing if no snapshot is being written.
+std::optional<uint64_t> bytes_written(env::Files& files) {
+  for (const std::string& name : files.list(backup::kSnapshotDirectory).value_or(std::vector<std::string>())) {
+    const auto parsed = storage::parse_snapshot_name(name, CellId());
+    if (!parsed || parsed->kind != storage::SnapshotNameKind::partial) continue;
+    const auto file = files.open(std::string(backup::kSnapshotDirectory) + "/" + name, env::Files::Open::read_only);
+    if (file) return (*file)->size().value_or(0);
+  }
+  return std::nullopt;
 }
 
 Result<> request_snapshot(const Source& source, const std::function<void()>& meanwhile) {
@@ -31,14 +36,15 @@ Result<> request_snapshot(const Source& source, const std::function<void()>& mea
   }
   const os::Clock clock;
   Instant active_at = clock.now();
+  std::optional<uint64_t> written;
   while (files.exists(storage::kSnapshotRequestName).value_or(true)) {
     meanwhile();
-    if (is_writing_snapshot(files)) {
-      const auto again = Source::open(source.directory(), "");
-      if (!again || !again->in_use()) return fail(ErrorKind::unavailable, "the replica has stopped");
-      active_at = clock.now();
-    }
-    if (clock.now() - active_at > kSnapshotBeginsWithin) {
+    if (const auto now = bytes_written(files); std::exchange(written, now) != now) active_at = clock.now();
+    if (clock.now() - active_at > kSnapshotPauseMax) {
+      // The request is left in place, because deleting it would block on a disk that hangs.
+      if (written)
+        return fail(ErrorKind::unavailable,
+                    "the snapshot makes no progress: the replica has stopped, or its disk hangs");
       (void)files.remove(storage::kSnapshotRequestName);
       return fail(
           ErrorKind::unsupported,
@@ -58,7 +64,7 @@ Result<storage::SnapshotFile> take_fresh_snapshot(const Source& source, const st
     if (!snapshots) return std::unexpected(snapshots.error());
     if (!snapshots->empty() && snapshots->back().meta.taken_ms >= asked_ms) return snapshots->back();
   }
-  return fail(ErrorKind::unavailable, "the replica could not take a snapshot; see its log for the reason");
+  return fail(ErrorKind::unsupported, "the replica could not take a snapshot; see its log for the reason");
 }
 
 }  // namespace
@@ -72,8 +78,14 @@ Result<backup::VerifiedState> save_fresh_snapshot(const Source& source, const st
   if (auto copied = backup::copy_file(source.data(), backup::snapshot_path(*snapshot), **files, name); !copied) {
     return std::unexpected(copied.error());
   }
-  // It is read back from the storage, not from the page cache.
-  posix_fadvise(os::Fd(::open((target + "/" + name).c_str(), O_RDONLY | O_CLOEXEC)).get(), 0, 0, POSIX_FADV_DONTNEED);
+  return read_back(target, name);
+}
+
+Result<backup::VerifiedState> read_back(const std::string& directory, const std::string& name) {
+  const auto files = os::Files::open_directory(directory);
+  if (!files) return std::unexpected(files.error());
+  posix_fadvise(os::Fd(::open((directory + "/" + name).c_str(), O_RDONLY | O_CLOEXEC)).get(), 0, 0,
+                POSIX_FADV_DONTNEED);
   auto state = backup::verify_state(**files, name);
   if (!state) return fail(ErrorKind::io, "the new backup could not be read back: " + state.error().message);
   return state;
