@@ -29,7 +29,9 @@ bool is_cell_stuck(const admin::ReplicaStatus& status) {
          std::ranges::count_if(status.members, &admin::Member::voter) / 2;
 }
 
-bool has_peer_for_clients(const admin::ReplicaStatus& status) {
+// A probe may itself take the last free connection, so this replica must also have told its peers that it is full.
+bool defers_to_peer(const admin::ReplicaStatus& status) {
+  if (status.progress() == nullptr || !status.progress()->refuses_clients) return false;
   return std::ranges::any_of(status.members, [&status](const admin::Member& one) {
     return one.id != status.id && !one.witness && one.progress && !one.progress->has_failed && one.progress->may_vote &&
            !one.progress->refuses_clients;
@@ -59,7 +61,7 @@ Readiness readiness_of(const admin::ReplicaStatus& status) {
   if (status.never_fitted && !report.leads()) return not_ready(warning);
   if (status.services.refuses_connections) {
     warning = "this replica refuses new connections";
-    if (has_peer_for_clients(status)) return not_ready(warning);  // Overload must not make all replicas unready.
+    if (defers_to_peer(status)) return not_ready(warning);  // Overload must not make all replicas unready.
   }
   if (!status.disk.loss.empty()) warning = "this replica has lost files of its data directory";
   if (!status.disk.error.empty()) warning = "this replica has a disk error";

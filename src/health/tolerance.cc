@@ -74,13 +74,18 @@ std::string why_roll_needs(const std::vector<Seat>& roll, const admin::ReplicaSt
   const auto serves_etcd = [id](const Seat& seat) {
     return full_status_of(seat) == nullptr ? seat.member->id != id : full_status_of(seat)->services.has_etcd;
   };
-  const auto admits_clients = [id](const Seat& seat) {
+  const auto serves_clients = [](const Seat& seat) { return !seat.failure && !seat.member->witness; };
+  const auto takes_its_clients = [&](const Seat& seat) {
     const admin::ReplicaStatus* const status = full_status_of(seat);
-    return status == nullptr ? seat.member->id != id : !status->services.refuses_connections;
+    return seat.member->id != id && serves_clients(seat) &&
+           (status == nullptr || !status->services.refuses_connections);
   };
+  const auto own = std::ranges::find(roll, id, [](const Seat& seat) { return seat.member->id; });
   if (is_only_one(roll, id, serves_locks)) return "no other healthy voter serves the lock service";
   if (is_only_one(roll, id, serves_etcd)) return "no other healthy replica serves the etcd API";
-  if (is_only_one(roll, id, admits_clients)) return "all other healthy replicas refuse new connections";
+  if (own != roll.end() && serves_clients(*own) && std::ranges::none_of(roll, takes_its_clients)) {
+    return "all other healthy replicas refuse new connections";
+  }
   return why_writes_need(roll, master, id);
 }
 

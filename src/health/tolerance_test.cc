@@ -114,6 +114,10 @@ TEST(Tolerance, AReplicaStaysIfTheOthersWouldRefuseSomeRequests) {
   };
   EXPECT_THAT(refusal_if(3, two_full), HasSubstr("refuse new connections"));
   EXPECT_EQ(refusal_if(2, two_full), "");
+  const auto all_full = [](auto& all) {
+    for (ReplicaReport& one : all) one.status.services.refuses_connections = true;
+  };
+  EXPECT_THAT(refusal_if(2, all_full), HasSubstr("refuse new connections"));
   EXPECT_THAT(refusal_if(2, [](auto& all) { all[2].status.is_catching_up = true; }), HasSubstr("replica 3 is behind"));
 }
 

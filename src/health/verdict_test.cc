@@ -82,7 +82,8 @@ TEST(Readiness, AReplicaThatRefusesConnectionsIsReadyOnlyIfNoOtherTakesClients) 
     status.services.refuses_connections = true;
     return readiness_of(status).is_ready;
   };
-  cell.progress(2).refuses_clients = true;
+  EXPECT_TRUE(is_ready()) << "only the probe has filled it";
+  cell.progress(1).refuses_clients = cell.progress(2).refuses_clients = true;
   EXPECT_FALSE(is_ready());
   cell.progress(3).refuses_clients = true;
   EXPECT_TRUE(is_ready());

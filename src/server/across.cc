@@ -133,6 +133,10 @@ void check_across(Configuration& c, settings::Report& report) {
   if (c.etcd.port != 0 && c.etcd.port == c.clients.port) {
     report.error("etcd.port", fmt::format("{} is already the port for ZooKeeper clients", c.etcd.port));
   }
+  if (const uint64_t bytes = c.replica.options.disk_bytes; bytes != 0 && bytes < uint64_t{32} << 20) {
+    report.error("storage.disk_bytes",
+                 fmt::format("{} bytes are too few: give at least 32MiB, or 0 for no limit", bytes));
+  }
   if (const auto& history = c.replica.options.history;
       history.age_max != Duration() && history.age_max < history.age_min) {
     report.warn(

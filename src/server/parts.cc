@@ -160,8 +160,11 @@ Parts::Parts(const Configuration& c, os::World& world, ServiceManager& manager,
     return facts;
   };
   client_settings.status = [status] { return encode(status()); };
+  // A probe on the port of an API meets that port's own limit on connections. The other limits do not concern it.
   const auto why_not_ready = [status] {
-    const health::Readiness readiness = health::readiness_of(status());
+    wire::admin::ReplicaStatus own = status();
+    own.services.refuses_connections = false;
+    const health::Readiness readiness = health::readiness_of(own);
     return readiness.is_ready ? std::string() : readiness.text;
   };
   client_settings.is_ready = [why_not_ready] { return why_not_ready().empty(); };

@@ -9,6 +9,7 @@ import pathlib
 import random
 import re
 import resource
+import shutil
 import signal
 import sys
 import time
@@ -29,8 +30,14 @@ NOTICED_WITHIN_S = 5
 BY_SNAPSHOT = "state replaced by a snapshot"
 
 
+def replace_journal(replica):
+    """Replaces each file with a copy, as rsync does."""
+    for path in (replica.data_dir / "journal").glob("segment-*"):
+        os.rename(shutil.copy(path, replica.data_dir / "copy"), path)
+
+
 class FaultyCell(ProbedCell):
-    """The replicas use TLS, and their disks are in memory. Each fault is a context manager that repairs it at its end."""
+    """The replicas use TLS, and their disks are in memory. Each fault is a context manager, which ends it."""
 
     def __init__(self):
         super().__init__(settings=SHORT_LOG | {
@@ -85,6 +92,15 @@ class FaultyCell(ProbedCell):
     def deleted_files(self, number):
         self.empty(number)
         yield
+        self.wait_files_repaired(number)
+
+    @contextlib.contextmanager
+    def replaced_files(self, number):
+        replace_journal(self.replicas[number])
+        yield
+        self.wait_files_repaired(number)
+
+    def wait_files_repaired(self, number):
         wait_for(lambda: (number, "files_missing") not in self.causes(), 2 * DEADLINE_S, self.describe, 1)
 
     @contextlib.contextmanager
@@ -162,8 +178,10 @@ class FaultyCell(ProbedCell):
         self.certify(number, self.authority)
 
 
-FAULTS = ("hung_disk", "read_only_disk", "full_disk", "deleted_files", "lost_disk", "killed", "stopped",
-          "cut_peer_port", "no_descriptors", "foreign_certificate", "expired_intermediate", "broken_key_file")
+FAULTS = ("hung_disk", "read_only_disk", "full_disk", "deleted_files", "replaced_files", "lost_disk", "killed",
+          "stopped", "cut_peer_port", "no_descriptors", "foreign_certificate", "expired_intermediate",
+          "broken_key_file")
+QUICK_FAULTS = ("read_only_disk", "foreign_certificate", "no_descriptors")
 
 
 def visit_ready_replicas(cell):
@@ -253,6 +271,41 @@ def lost_disk_is_not_ready():
         cell.wait_green()
 
 
+def files_are_written_again():
+    """No acknowledged write is lost when files are replaced or truncated under a running replica."""
+    with ProbedCell(1) as cell:
+        journal = cell.replicas[1].data_dir / "journal"
+
+        def has_new_segment_only(damaged):
+            return not any(path.exists() for path in damaged)
+
+        def truncate(path):
+            os.truncate(path, 0)
+            return [path]
+
+        def replace():
+            damaged = list(journal.glob("segment-*"))
+            replace_journal(cell.replicas[1])
+            return damaged
+
+        cell.begin()
+        for number, damage in enumerate((replace, lambda: truncate(min(journal.glob("segment-*"))))):
+            cell.api().put(b"before %d" % number)
+            cell.kill(1)
+            cell.begin()
+            (journal.parent / "PROBE").unlink(missing_ok=True)
+            wait_for((journal.parent / "PROBE").exists, DEADLINE_S, "the first checks")
+            damaged = damage()
+            cell.api().put(b"after %d" % number)
+            cell.wait_cause(1, "files_missing")
+            wait_for(lambda: has_new_segment_only(damaged), DEADLINE_S, cell.describe)
+        truncate(journal / "identity")
+        wait_for(lambda: (journal / "identity").stat().st_size, DEADLINE_S, cell.describe)
+        cell.kill(1)
+        cell.begin()
+        expect(len(cell.api().keys()) == 4, "acknowledged writes are lost")
+
+
 def overload():
     """A replica that refuses connections is not ready, unless all of them do."""
     with FaultyCell() as cell, contextlib.ExitStack() as faults:
@@ -264,6 +317,14 @@ def overload():
             wait_for(lambda: [get(one.http_port, "/ready")[0] for one in cell.replicas.values()] == answers, DEADLINE_S,
                      f"/ready answers {answers}")
             expect(number != 2 or not cell.can_stop(3), "the last replica that accepts clients can be stopped")
+
+
+def last_free_connection():
+    """The probe takes it, and must not conclude that the replica is full."""
+    with ProbedCell(settings={"conclave.etcd.connections_max": 1}) as cell:
+        cell.begin()
+        for number in cell.replicas:
+            wait_for(cell.probes(number)["etcd's /readyz"], DEADLINE_S, cell.describe, 0.2)
 
 
 def file_calls_run_on_workers():
@@ -298,11 +359,12 @@ def file_calls_run_on_workers():
 
 
 def main():
-    cases = {"some_faults": lambda: believe(["read_only_disk", "foreign_certificate", "no_descriptors"], arguments.seed),
+    cases = {"some_faults": lambda: believe(QUICK_FAULTS, arguments.seed),
              "all_faults": lambda: believe(arguments.fault or FAULTS, arguments.seed),
              "rolling_by_ready": lambda: rolling_restart("/ready"),
              "rolling_by_etcdctl": lambda: rolling_restart("endpoint health"),
-             **{case.__name__: case for case in (lost_disk_is_not_ready, overload, file_calls_run_on_workers)}}
+             **{case.__name__: case for case in (lost_disk_is_not_ready, files_are_written_again, overload,
+                                                 last_free_connection, file_calls_run_on_workers)}}
     parser = options(cases, __doc__)
     parser.add_argument("--seed", type=int, default=1)
     parser.add_argument("--fault", choices=FAULTS, action="append", help="limits `all_faults`; may be repeated")

@@ -44,6 +44,13 @@ std::string clients(const ReplicaReport& replica, const CellReport&) {
   return std::to_string(of("num_alive_connections") + of("lock_connections") + of("etcd_connections"));
 }
 
+// A replica that is not ready does not answer `srvr`, which has the text.
+std::string zxid(const ReplicaReport& replica, const CellReport& /*cell*/) {
+  const std::optional<uint64_t> known = replica.status.zxid;
+  return replica.figure("zxid").empty() && replica.works() && known ? fmt::format("{:#x}", *known)
+                                                                    : or_dash(replica.figure("zxid"));
+}
+
 template <size_t N>
 struct Key {
   char text[N];
@@ -62,7 +69,7 @@ constexpr Column kColumns[] = {
     {"BALLOT", figure<"ballot">},
     {"COMMITTED", figure<"committed">, true},
     {"APPLIED", figure<"applied">, true},
-    {"ZXID", figure<"zxid">},
+    {"ZXID", zxid},
     {"LAG", lag},
     {"SNAPSHOT", figure<"snapshot">, true},
     {"NODES", figure<"znode_count">},

@@ -70,8 +70,10 @@ Result<> load_log_start(storage::SnapshotStore& starts, const storage::SnapshotF
 
 // A witness's journal is about as short as its log.
 uint64_t journal_segment_bytes(const Options& options) {
-  if (!options.consensus.witness) return options.journal_segment_bytes;
-  return std::min(options.journal_segment_bytes, std::max<uint64_t>(options.witness_log_bytes / 4, 1 << 20));
+  const uint64_t bytes =
+      std::min(options.journal_segment_bytes, options.disk_bytes == 0 ? UINT64_MAX : options.disk_bytes / 32);
+  if (!options.consensus.witness) return bytes;
+  return std::min(bytes, std::max<uint64_t>(options.witness_log_bytes / 4, 1 << 20));
 }
 
 Bytes witness_state(BytesView membership) {

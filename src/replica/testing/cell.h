@@ -43,7 +43,7 @@ class TestCell {
 
   using Boot = std::function<std::shared_ptr<TestProcess>(ReplicaId, const env::World&, const Options&)>;
 
-  explicit TestCell(uint64_t seed, uint8_t replicas = 3, std::function<void(Options&)> adjust = {},
+  explicit TestCell(uint64_t seed, uint8_t replicas = 3, const std::function<void(Options&)>& adjust = {},
                     const Boot& boot = {})
       : world(seed) {
     for (uint8_t id = 1; id <= replicas; ++id) ids.push_back(ReplicaId(id));

@@ -22,6 +22,15 @@ bool is_missing(const auto& result) {
   return !result && result.error().kind == ErrorKind::not_found;
 }
 
+bool lacks_identity(env::Files& files) {
+  constexpr size_t kIdentityBytesMax = 1 << 16;
+  const auto file =
+      files.open(fmt::format("{}/{}", storage::kJournalDirectory, storage::kIdentityName), env::Files::Open::read_only);
+  if (!file) return is_missing(file);
+  const auto bytes = (*file)->read_at(0, kIdentityBytesMax);
+  return bytes && !storage::decode_identity(*bytes);
+}
+
 }  // namespace
 
 FileCheck::FileCheck(const env::World& world, const Options& options, storage::SnapshotStore& store,
@@ -58,11 +67,14 @@ void FileCheck::check_journal() {
   if (extent.segments.back().first_sequence >= extent.end_sequence) return;  // Its file is being put in place.
   is_checking_journal_ = true;
   const auto listing = std::make_shared<Listing>();
-  Task look = [&files = world_.journal_files, newest = path_of(extent.segments.back()), listing] {
+  Task look = [&files = world_.journal_files, segments = extent.segments, listing] {
     listing->lock = files.lock();
-    listing->names = files.list(storage::kJournalDirectory);
-    const auto file = files.open(newest, env::Files::Open::read_only);
-    if (const auto size = file ? (*file)->size() : std::unexpected(file.error())) listing->newest_size = *size;
+    listing->lacks_identity = lacks_identity(files);
+    for (const storage::LiveSegment& segment : segments) {
+      const auto file = files.open(path_of(segment), env::Files::Open::read_only);
+      const auto size = file ? (*file)->size() : std::unexpected(file.error());
+      listing->segments.push_back(size ? Result<Seen>({(*file)->inode(), *size}) : std::unexpected(size.error()));
+    }
   };
   world_.journal_worker.submit(std::move(look), alive_.guard([this, segments = std::move(extent.segments), listing] {
     is_checking_journal_ = false;
@@ -73,28 +85,31 @@ void FileCheck::check_journal() {
 void FileCheck::repair_journal(const std::vector<storage::LiveSegment>& segments, const Listing& listing) {
   if (is_missing(listing.lock)) {
     note_loss(listing.lock.error().message);
-  } else if (!listing.lock || (!listing.names && !is_missing(listing.names))) {
+  } else if (!listing.lock) {
     return;  // The probe of the disk reports errors.
   }
-  const auto has = [&listing](const std::string& name) {
-    return listing.names && std::ranges::binary_search(*listing.names, name);
-  };
+  first_seen_.erase(first_seen_.begin(), first_seen_.lower_bound(segments.front().number));
   Index last;
   std::optional<Index> lost_through;
-  for (const storage::LiveSegment& segment : segments) {
+  for (size_t place = 0; place < segments.size(); ++place) {
+    const storage::LiveSegment& segment = segments[place];
+    const Result<Seen>& seen = listing.segments[place];
     last = std::max(last, segment.last);
-    const bool is_newest = &segment == &segments.back();
-    const bool is_truncated = is_newest && listing.newest_size.value_or(UINT64_MAX) < segment.size;
-    if (has(storage::segment_name(segment.number)) && !is_truncated) continue;
-    if (!lost_through) note_loss(path_of(segment) + " was deleted or truncated");
+    const bool is_newest = place + 1 == segments.size();
+    if (!seen && !is_missing(seen)) return;
+    if (seen) {
+      const Seen first = first_seen_.try_emplace(segment.number, *seen).first->second;
+      if (seen->inode == first.inode && seen->size >= std::max(first.size, is_newest ? segment.size : 0)) continue;
+    }
+    if (!lost_through) note_loss(path_of(segment) + " was deleted, truncated or replaced");
     lost_through = last;
     if (is_newest) driver_.journal().begin_new_segment();
   }
   if (lost_through && (lacks_snapshot_ || keeper_.newest() < *lost_through))
     return replace_with_snapshot(*lost_through);
   if (lost_through) return driver_.journal().release(*lost_through);
-  if (has(storage::kIdentityName)) return;
-  note_loss(fmt::format("{}/{} was deleted", storage::kJournalDirectory, storage::kIdentityName));
+  if (!listing.lacks_identity) return;
+  note_loss(fmt::format("{}/{} was deleted or damaged", storage::kJournalDirectory, storage::kIdentityName));
   if (!lacks_snapshot_) roster_.save_identity([] {});
 }
 

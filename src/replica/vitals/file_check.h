@@ -1,5 +1,5 @@
-// Notices that somebody has deleted files that a restart would need, and writes them again from memory. A process can
-// go on writing to a deleted file without an error. Loop thread only; all disk calls run on the workers.
+// Notices that somebody has deleted, truncated or replaced files that a restart would need, and writes them again from
+// memory. A process can keep writing to such a file without an error. Loop thread only; disk calls run on the workers.
 //
 // The journal first continues in a new segment, then a snapshot replaces the lost entries, and the identity comes last.
 // A crash in between therefore leaves a directory on which the replica refuses to start, or abstains.
@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -35,10 +36,14 @@ class FileCheck {
   std::string loss() const;
 
  private:
+  struct Seen {
+    uint64_t inode = 0;
+    uint64_t size = 0;
+  };
   struct Listing {
     Result<> lock;
-    Result<std::vector<std::string>> names;
-    std::optional<uint64_t> newest_size;  // of the newest segment
+    std::vector<Result<Seen>> segments;
+    bool lacks_identity = false;
   };
 
   void check_journal();
@@ -56,6 +61,7 @@ class FileCheck {
   const std::function<void(const Error&)> on_failure_;
 
   Instant next_run_;
+  std::map<uint64_t, Seen> first_seen_;  // of each segment in use
   bool is_checking_journal_ = false;
   bool is_checking_snapshot_ = false;
   bool lacks_snapshot_ = false;

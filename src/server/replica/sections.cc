@@ -140,7 +140,7 @@ std::vector<settings::Setting> storage_section(ReplicaSettings& s) {
        kibibytes},
       {"storage.disk_bytes", "", &options.disk_bytes, "bytes",
        "Disk space that the replica may use in its data directory, and again in its journal directory if it has one. "
-       "Set it if the directory has a quota or shares its disk. 0 means all free space.",
+       "Set it if the directory has a quota or shares its disk. The minimum is 32 MiB, and 0 means all free space.",
        0, int64_t{1} << 50},
       {"storage.witness_log_bytes", "", &options.witness_log_bytes, "bytes",
        "Size of the committed log that a witness keeps, in memory and on disk, so that full replicas can catch up. A "

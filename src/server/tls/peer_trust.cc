@@ -54,7 +54,7 @@ std::vector<std::string> trusted_hashes(const tls::Context& context) {
 wire::admin::PeerTrust peer_trust_of(const tls::Context& context, int64_t now_s) {
   wire::admin::PeerTrust trust{.trusted = trusted_hashes(context)};
   STACK_OF(X509)* presented = nullptr;
-  SSL_CTX_get0_chain_certs(context.get(), &presented);
+  SSL_CTX_get0_chain_certs(context.get(), static_cast<void*>(&presented));
   const std::unique_ptr<X509_STORE_CTX, decltype(&X509_STORE_CTX_free)> check(X509_STORE_CTX_new(),
                                                                               X509_STORE_CTX_free);
   if (check == nullptr || X509_STORE_CTX_init(check.get(), SSL_CTX_get_cert_store(context.get()),
