@@ -5,6 +5,7 @@
 #include <string>
 #include <sys/eventfd.h>
 #include <sys/resource.h>
+#include <vector>
 
 #include "base/log.h"
 #include "os/fd.h"
@@ -50,9 +51,14 @@ bool is_reserved(int fd, bool is_for_operator) {
   return fd >= max - reserved_of(max) + (is_for_operator ? reserved_of(max) / 4 : 0);
 }
 
-bool lacks_descriptors() {
-  const Fd lowest(eventfd(0, EFD_CLOEXEC));
-  return lowest ? is_reserved(lowest.get()) : errno == EMFILE || errno == ENFILE;
+bool lacks_descriptors(int wanted) {
+  std::vector<Fd> taken;
+  while (std::ssize(taken) < wanted) {
+    const Fd& lowest = taken.emplace_back(eventfd(0, EFD_CLOEXEC));
+    if (!lowest) return errno == EMFILE || errno == ENFILE;
+    if (is_reserved(lowest.get())) return true;
+  }
+  return false;
 }
 
 }  // namespace conclave::os

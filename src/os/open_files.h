@@ -18,7 +18,7 @@ int64_t open_files_max();
 void make_room_for_clients(std::string_view component, int64_t clients, std::string_view settings);
 // Is a descriptor that was the lowest free one of the reserve? Operators may use the first quarter of that.
 bool is_reserved(int fd, bool is_for_operator = false);
-// Returns whether the next client would be refused.
-bool lacks_descriptors();
+// Returns whether fewer than `wanted` descriptors are left for clients.
+bool lacks_descriptors(int wanted = 1);
 
 }  // namespace conclave::os

@@ -141,7 +141,7 @@ frontend::zookeeper::Settings front_end_settings(const Configuration& configurat
   settings.open_files = [] {
     return frontend::zookeeper::ProcessFigures{process::file_descriptors_open(), os::open_files_max()};
   };
-  settings.lacks_descriptors = os::lacks_descriptors;
+  settings.lacks_descriptors = [] { return os::lacks_descriptors(); };
   return settings;
 }
 

@@ -8,6 +8,7 @@
 #include "base/log.h"
 #include "base/version/version.h"
 #include "health/readiness.h"
+#include "os/open_files.h"
 #include "os/read_file.h"
 #include "replica/vitals/report.h"
 #include "server/audit/part.h"
@@ -95,6 +96,11 @@ void log_start(const Configuration& c, const ClientsPart& clients, const LocksPa
              {"pid", static_cast<int64_t>(::getpid())}});
 }
 
+// A replica refuses the client that takes its last descriptor, and needs some for a moment itself, so a few stay free.
+bool has_few_descriptors() {
+  return os::lacks_descriptors(4);
+}
+
 void log_exposure(const Configuration& c, const OpenPorts& open) {
   log::info("server", "accepting connections without TLS",
             {{"without_tls", to_string(open)}, {"anybody_may", rights_of_anybody(c)}});
@@ -123,7 +129,9 @@ Parts::Parts(const Configuration& c, os::World& world, ServiceManager& manager,
   };
   options.evaluator.state_bytes_max_now = tree_bytes_max;
   options.serves_locks = [this] { return serves_locks_(); };
-  const auto refuses_connections = [this] { return std::ranges::any_of(parts_, &Part::refuses_connections); };
+  const auto refuses_connections = [this] {
+    return has_few_descriptors() || std::ranges::any_of(parts_, &Part::refuses_connections);
+  };
   options.refuses_connections = refuses_connections;
   auto& replica = add<ReplicaPart>(c.cell, c.replica, std::move(options), world, manager, audit, std::move(failed));
   const auto status = [this, &world, &replica, refuses_connections, settings = changed_shared_settings(c)] {
@@ -138,7 +146,7 @@ Parts::Parts(const Configuration& c, os::World& world, ServiceManager& manager,
     return whole;
   };
   auto& network = add<NetworkPart>(c.network, world);
-  add<MemoryPart>(c.memory, limit, c.self().witness, world, replica, network, refusals);
+  auto& memory = add<MemoryPart>(c.memory, limit, c.self().witness, world, replica, network, refusals);
   auto& tenants_part = add<TenantsPart>(c.tenants, world, replica, refusals);
   const auto tenants = tenants_part.tenants();
   auto& past = add<PastPart>(world, replica);
@@ -160,16 +168,18 @@ Parts::Parts(const Configuration& c, os::World& world, ServiceManager& manager,
     return facts;
   };
   client_settings.status = [status] { return encode(status()); };
-  // A probe on the port of an API meets that port's own limit on connections. The other limits do not concern it.
-  const auto why_not_ready = [status] {
+  // The probes of one API ignore the connection limits of the others.
+  const auto why_not_ready = [status, &memory](const Part& api) {
     wire::admin::ReplicaStatus own = status();
-    own.services.refuses_connections = false;
+    own.services.refuses_connections =
+        api.refuses_connections() || memory.refuses_connections() || has_few_descriptors();
     const health::Readiness readiness = health::readiness_of(own);
     return readiness.is_ready ? std::string() : readiness.text;
   };
-  client_settings.is_ready = [why_not_ready] { return why_not_ready().empty(); };
+  client_settings.is_ready = [this, why_not_ready] { return why_not_ready(*zookeeper_api_).empty(); };
   auto& clients = add<ClientsPart>(std::move(client_settings), secure_addresses(c), world, replica, past, audit, tls,
                                    login, all_figures);
+  zookeeper_api_ = &clients;
   auto& locks = add<LocksPart>(with(tenants, chubby_settings(c)), world, replica, past, audit, tls, login);
   auto& registry = add<RegistryPart>(c.registry, replica_on_show(c), world, replica);
   const bool keys_open = c.etcd.port != 0 && !(c.etcd.tls && c.tls.client_certificates == "need");

@@ -45,6 +45,7 @@ class Parts {
   std::vector<process::Metric> exported_metrics() const;
 
   std::vector<std::unique_ptr<Part>> parts_;
+  const Part* zookeeper_api_ = nullptr;
   std::function<OpenPorts()> open_ports_;
   std::function<bool()> serves_locks_;
   std::function<void()> introduce_;

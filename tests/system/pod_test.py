@@ -168,7 +168,7 @@ def members() -> str:
         pods.stop(0)
         pods.lose_volumes(0)
         pods.running[2].terminate()
-        pods.wait_logged(2, "cost the cell its quorum")
+        pods.wait_logged(2, "a quorum needs 2 healthy")
         pods.start(0)
         pods.wait_logged(0, "pod: ready")  # by the vote of pod 2
         expect(pods.running[2].wait(DEADLINE_S) == 0 and "stopping anyway" not in pods.log(2), "pod 2 has ended badly")

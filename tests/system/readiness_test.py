@@ -12,6 +12,7 @@ import resource
 import shutil
 import signal
 import sys
+import threading
 import time
 
 from harness.cases import expect, options, run_cases
@@ -139,17 +140,23 @@ class FaultyCell(ProbedCell):
         pid = self.replicas[number].pid
         before = resource.prlimit(pid, resource.RLIMIT_NOFILE)
         resource.prlimit(pid, resource.RLIMIT_NOFILE, (256, before[1]))
-        clients = []
+        clients, has_ended = [], threading.Event()
 
-        def is_full():
-            for _ in range(4):
-                clients.append(connect(self.replicas[number].client_port))
-                clients[-1].sendall(connect_request(40_000))
-            return "refuses new connections" in get(self.replicas[number].http_port, "/ready")[1]
+        def keep_connecting():
+            """New clients take every descriptor that becomes free."""
+            while not has_ended.wait(0.01):
+                with contextlib.suppress(OSError):
+                    clients.append(connect(self.replicas[number].client_port))
+                    clients[-1].sendall(connect_request(40_000))
+                    if not clients[-1].recv(1):
+                        clients.pop().close()
 
-        wait_for(is_full, DEADLINE_S, self.describe, 0.05)
-        is_full()  # These clients take the descriptors that were only in use for a moment.
+        crowd = threading.Thread(target=keep_connecting, daemon=True)
+        crowd.start()
+        self.wait_cause(number, "connections_full")
         yield
+        has_ended.set()
+        crowd.join()
         for client in clients:
             client.close()
         if self.replicas[number].pid == pid:
@@ -313,7 +320,6 @@ def overload():
         cell.wait_green()
         for number, answers in ((1, [503, 200, 200]), (2, [503, 503, 200]), (3, [200, 200, 200])):
             faults.enter_context(cell.no_descriptors(number))
-            cell.wait_cause(number, "connections_full")
             wait_for(lambda: [get(one.http_port, "/ready")[0] for one in cell.replicas.values()] == answers, DEADLINE_S,
                      f"/ready answers {answers}")
             expect(number != 2 or not cell.can_stop(3), "the last replica that accepts clients can be stopped")
@@ -327,6 +333,15 @@ def last_free_connection():
             wait_for(cell.probes(number)["etcd's /readyz"], DEADLINE_S, cell.describe, 0.2)
 
 
+def limit_of_one_api():
+    with ProbedCell(settings={"conclave.etcd.connections_max": 2}) as cell:
+        cell.begin()
+        cell.wait_green()
+        with connect(cell.api(1).port), connect(cell.api(1).port):
+            wait_for(lambda: not cell.probes(1)["/ready"](), DEADLINE_S, cell.describe, 0.05)
+            expect(cell.green_probes(1) == ["srvr", "isro"], lambda: f"green are {cell.green_probes(1)}")
+
+
 def file_calls_run_on_workers():
     """A disk that hangs in any call, even stat(), must not stop the event loop or the probes."""
     with ProbedCell(settings=SHORT_LOG | {"skipACL": "yes"}) as cell:
@@ -334,7 +349,7 @@ def file_calls_run_on_workers():
         cell.kill(3)
         outrun_log(cell.hosts(), 2)
         replica, trace = cell.replicas[3], cell.directory / "trace"
-        cell.prefix = ["strace", "-D", "-f", "-y", "-o", trace, "-e", "trace=%file,%desc,%fstatfs,listen"]
+        cell.prefix = ["strace", "-D", "-f", "-y", "-o", trace, "-e", "trace=%file,%desc,%fstatfs"]
         cell.start(3)
         cell.wait_green(3)
         outrun_log(cell.hosts(3), 1)
@@ -347,11 +362,12 @@ def file_calls_run_on_workers():
         cell.api(3).call("maintenance/status")
         run("doctor", "--servers", cell.hosts(3), code=None)
         run("member", "transfer", 3, "--servers", cell.hosts())
+        pid = replica.pid
         threads = {task.name: (task / "comm").read_text().strip()
-                   for task in pathlib.Path(f"/proc/{replica.pid}/task").iterdir()}
+                   for task in pathlib.Path(f"/proc/{pid}/task").iterdir()}
         cell.kill(3)
         wait_for(lambda: "killed by SIGKILL" in trace.read_text(), DEADLINE_S, "the end of the trace")
-        calls = trace.read_text().rpartition(" listen(")[2].splitlines()
+        calls = re.split(rf"(?m)^{pid} +epoll_p?wait.*\n", trace.read_text(), maxsplit=1)[1].splitlines()
         by_thread = {threads[call.split()[0]]: call for call in calls if f"<{replica.data_dir}" in call
                      or re.match(rf'\d+ +\w+\((AT_FDCWD[^,]*, )?"{replica.data_dir}', call)}
         expect({"journal", "snapshots"} <= set(by_thread) <= {"journal", "snapshots", "reclaimer"}, str(by_thread))
@@ -364,7 +380,7 @@ def main():
              "rolling_by_ready": lambda: rolling_restart("/ready"),
              "rolling_by_etcdctl": lambda: rolling_restart("endpoint health"),
              **{case.__name__: case for case in (lost_disk_is_not_ready, files_are_written_again, overload,
-                                                 last_free_connection, file_calls_run_on_workers)}}
+                                                 last_free_connection, limit_of_one_api, file_calls_run_on_workers)}}
     parser = options(cases, __doc__)
     parser.add_argument("--seed", type=int, default=1)
     parser.add_argument("--fault", choices=FAULTS, action="append", help="limits `all_faults`; may be repeated")

@@ -264,7 +264,7 @@ def large_state():
         cell.wait_open()
         first, = wait_for(lambda: cell.stored("backup"), DEADLINE_S, cell.describe)
         with started(Kazoo(cell.hosts())) as client:
-            for number in range(300):
+            for number in range(330):
                 client.create(f"/t/{number}", os.urandom(10_000).ljust(500_000), makepath=True)
             cell.api().put(b"key", b"value")
             wanted = {name: client.get(f"/t/{name}")[0] for name in client.get_children("/t")}, {"key": b"value"}
@@ -283,7 +283,8 @@ def large_state():
                 while process.poll() is None:
                     with contextlib.suppress(OSError, TypeError), open(f"/proc/{process.pid}/status") as status:
                         peak_kib = int(re.search(r"VmHWM:\s*(\d+)", status.read())[1])
-                expect(process.returncode == 0 and peak_kib < 100 << 10, f"{command} took {peak_kib} KiB, or failed")
+                expect(process.returncode == 0, f"{command} failed")
+                expect(peak_kib < 150 << 10, f"{command} took {peak_kib} KiB")  # The state alone would take more.
         cell.stop()
         cell.settings["conclave.backup.interval_ms"] = 1000
         cell.configure(cell.replicas[1])

@@ -25,7 +25,7 @@ Result<> EtcdPart::start() {
                               .state_bytes_max = state_bytes_max_,
                               .hand_over = [this](ReplicaId to) { return replica_.replica().hand_over(to); },
                               .metrics = metrics_,
-                              .why_not_ready = why_not_ready_,
+                              .why_not_ready = [this] { return why_not_ready_(*this); },
                               .tenants = tenants_.get()},
       std::move(options));
   if (auto listening = server_->listen(settings_.tls && settings_.port != 0 ? *tls_.encrypted() : world_.network());

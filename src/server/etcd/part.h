@@ -24,7 +24,7 @@ class EtcdPart final : public Part {
  public:
   // `state_bytes_max`: as the evaluator has it. References outlive *this.
   EtcdPart(const EtcdSettings& settings, std::string data_directory, std::function<uint64_t()> state_bytes_max,
-           std::function<std::string()> metrics, std::function<std::string()> why_not_ready,
+           std::function<std::string()> metrics, std::function<std::string(const Part&)> why_not_ready,
            std::shared_ptr<const tenants::Tenants> tenants, os::World& world, ReplicaPart& replica, AuditPart& audit,
            TlsPart& tls)
       : settings_(settings),
@@ -56,7 +56,8 @@ class EtcdPart final : public Part {
   const EtcdSettings& settings_;
   const std::string data_directory_;
   const std::function<uint64_t()> state_bytes_max_;
-  const std::function<std::string()> metrics_, why_not_ready_;
+  const std::function<std::string()> metrics_;
+  const std::function<std::string(const Part&)> why_not_ready_;
   const std::shared_ptr<const tenants::Tenants> tenants_;  // null without a tenants file
   os::World& world_;
   ReplicaPart& replica_;
