@@ -24,8 +24,8 @@ class FileWindow {
   // `size` bytes from `offset`; fewer at the end of the file. Valid until the next call. Unless they are there, at
   // least `at_once` bytes are read.
   Result<BytesView> read(uint64_t offset, uint64_t size, uint64_t at_once = kBytes);
-  // Frees the memory.
-  void forget() { window_ = {}; }
+  // Frees the memory, which an assignment would keep.
+  void forget() { decltype(window_)().swap(window_); }
 
  private:
   FileWindow(std::unique_ptr<env::File> file, std::string path, uint64_t size)

@@ -282,7 +282,7 @@ void TlsStream::refuse(ErrorKind kind, std::string reason) {
   state_ = State::refused;
   executor_.cancel(std::exchange(timer_, 0));
   reason_ = Error{kind, (in_handshake ? "TLS handshake: " : "TLS: ") + std::move(reason)};
-  waiting_ = {};
+  Bytes().swap(waiting_);
   under_->close_after_writes();
   if (in_handshake && terms_.on_refused) terms_.on_refused(peer_, *reason_);
 }

@@ -51,7 +51,7 @@ void Agent::pause(Duration time, Task then) {
 
 void Agent::stop() {
   ++number_;
-  parts_ = Bytes();
+  Bytes().swap(parts_);
   if (inner_ == nullptr) return;
   inner_->abandon();
   services_.watches.forget(*inner_);
