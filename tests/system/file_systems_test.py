@@ -5,6 +5,7 @@ Prints the cases and `N passed, M failed`.
 """
 import base64
 import contextlib
+import fcntl
 import functools
 import os
 import sys
@@ -102,9 +103,32 @@ def shut_down(kind):
         wait_for(lambda: not cell.green_probes(1), DEADLINE_S, lambda: f"{cell.green_probes(1)} fail")
 
 
+def frozen_during_a_backup(kind):
+    """The round blocks on the data disk while it has the lock of the backup directory, which other replicas need."""
+    settings = {"dataLogDir": lambda replica: replica.directory / "journal", "conclave.backup.interval_ms": 5000,
+                "conclave.backup.directory": lambda replica: replica.directory / "backups"}
+
+    def can_lock(path):
+        with path.open() as file, contextlib.suppress(BlockingIOError):
+            return fcntl.flock(file, fcntl.LOCK_EX | fcntl.LOCK_NB) is None
+
+    with replica_on(kind, settings=settings) as (cell, disk):
+        backups = cell.replicas[1].directory / "backups"
+        backups.mkdir()
+        cell.begin()
+        lock = wait_for(lambda: list(backups.glob("*/*.backup")), DEADLINE_S, cell.describe)[0].with_name("LOCK")
+        output("fsfreeze", "--freeze", disk)
+        try:
+            cell.wait_cause(1, "disk_stalled")
+            expect(not can_lock(lock), "no round is blocked")
+            wait_for(lambda: can_lock(lock), DEADLINE_S, "the lock is released", 0.5)
+        finally:
+            output("fsfreeze", "--unfreeze", disk)
+
+
 CASES = {f"{case.__name__} on {kind}": functools.partial(case, kind)
          for case, kinds in ((filled_by_another_program, "ext4 xfs btrfs"), (under_a_quota, "ext4 xfs btrfs"),
-                             (shut_down, "ext4 xfs")) for kind in kinds.split()}
+                             (shut_down, "ext4 xfs"), (frozen_during_a_backup, "ext4")) for kind in kinds.split()}
 
 if __name__ == "__main__":
     enter_namespaces()

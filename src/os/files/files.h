@@ -32,6 +32,8 @@ class Files final : public env::Files {
   Result<> sync_directory(std::string_view directory) override;
   Result<> lock() override;
   Result<uint64_t> free_bytes() override;
+  // REQUIRES: lock() has succeeded.
+  int lock_descriptor() const { return lock_.get(); }
 
  private:
   Files(std::string path, Fd root) : path_(std::move(path)), root_(std::move(root)) {}

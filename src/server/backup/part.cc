@@ -16,6 +16,7 @@ namespace {
 constexpr Duration kPoll = Duration::millis(100);
 constexpr uint64_t kSnapshotsPerArchive = 16;  // an archive's log is limited to this many times storage.snapshot_bytes
 constexpr Duration kRoundTimeMax = Duration::seconds(3600);
+constexpr Duration kStallMax = Duration::seconds(10);
 constexpr Duration kRetryPauseMax = Duration::seconds(300);
 
 bool is_disk_stalled(const wire::admin::ReplicaStatus& status) {
@@ -54,7 +55,16 @@ void BackupPart::run() {
   auto round = BackupRound::start(world_.loop(), arguments(), [this](const auto& output) { on_done(output); });
   if (!round) return on_done(std::unexpected(round.error()));
   round_ = *std::move(round);
-  timer_ = world_.loop().schedule(kRoundTimeMax, [this] { round_->kill(); });
+  watch_round(began_at_);
+}
+
+// A round that is blocked on this replica's disk would keep the other replicas out of the directory.
+void BackupPart::watch_round(Instant disk_worked_at) {
+  timer_ = world_.loop().schedule(Duration::seconds(1), [this, disk_worked_at] {
+    const Instant now = world_.env().clock.now();
+    if (now - disk_worked_at >= kStallMax || now - began_at_ >= kRoundTimeMax) return round_->terminate();
+    watch_round(is_disk_stalled(report_of(replica_.replica())) ? disk_worked_at : now);
+  });
 }
 
 std::vector<std::string> BackupPart::arguments() {

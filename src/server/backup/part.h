@@ -36,6 +36,7 @@ class BackupPart final : public Part {
  private:
   void schedule(Duration delay);
   void run();
+  void watch_round(Instant disk_worked_at);
   bool is_due() const;
   std::vector<std::string> arguments();
   void on_done(const Result<std::string>& output);

@@ -56,8 +56,8 @@ Result<std::unique_ptr<BackupRound>> BackupRound::start(os::Loop& loop, std::vec
 BackupRound::BackupRound(os::Loop& loop, pid_t pid, os::Fd output, Done done)
     : pid_(pid), output_(std::move(output)), done_(std::move(done)), watch_(loop, pid, [this] { reap(); }) {}
 
-void BackupRound::kill() const {
-  if (pid_ != 0) ::kill(pid_, SIGKILL);
+void BackupRound::terminate() const {
+  if (pid_ != 0) ::kill(pid_, SIGTERM);
 }
 
 void BackupRound::reap() {
@@ -68,9 +68,10 @@ void BackupRound::reap() {
   text.resize(static_cast<size_t>(std::max<ssize_t>(read(output_.get(), text.data(), text.size()), 0)));
   const Done done = std::move(done_);
   if (!WIFEXITED(status)) {
-    return done(fail(ErrorKind::io,
-                     fmt::format("the backup process was killed by signal {}; it may have run out of memory or time",
-                                 WTERMSIG(status))));
+    return done(
+        fail(ErrorKind::io,
+             fmt::format("the backup process was killed by signal {}; it ran out of memory or time, or a disk hung",
+                         WTERMSIG(status))));
   }
   if (text.contains("archived_ms\t")) return done(text);  // a report, which has the problems too
   done(fail(ErrorKind::io, fmt::format("the backup process exited with code {}: {}", WEXITSTATUS(status), text)));

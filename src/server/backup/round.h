@@ -22,11 +22,11 @@ class BackupRound {
 
   // `arguments` follow the name of this program.
   static Result<std::unique_ptr<BackupRound>> start(os::Loop& loop, std::vector<std::string> arguments, Done done);
-  ~BackupRound() { kill(); }
+  ~BackupRound() { terminate(); }
   BackupRound(const BackupRound&) = delete;
   BackupRound& operator=(const BackupRound&) = delete;
 
-  void kill() const;
+  void terminate() const;
 
  private:
   BackupRound(os::Loop& loop, pid_t pid, os::Fd output, Done done);

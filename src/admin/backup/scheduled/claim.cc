@@ -3,10 +3,12 @@
 #include <cerrno>
 #include <chrono>
 #include <condition_variable>
+#include <csignal>
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <fstream>
 #include <mutex>
+#include <sys/file.h>
 #include <unistd.h>
 #include <utility>
 
@@ -61,6 +63,19 @@ Result<std::optional<std::string>> DirectoryClaim::take(int64_t replica) {
   if (!file) return os::errno_fail(errno, "create", path_.string());
   renewing_ = std::jthread(keep_renewing, std::move(file), replica);
   return std::nullopt;
+}
+
+void unlock_at_sigterm(int descriptor) {
+  sigset_t signals;
+  sigemptyset(&signals);
+  sigaddset(&signals, SIGTERM);
+  pthread_sigmask(SIG_BLOCK, &signals, nullptr);
+  std::thread([signals, lock = os::Fd(::fcntl(descriptor, F_DUPFD_CLOEXEC, 0))] {
+    int received = 0;
+    sigwait(&signals, &received);
+    ::flock(lock.get(), LOCK_UN);  // The claim keeps other replicas out until the process can no longer write.
+    ::kill(::getpid(), SIGKILL);
+  }).detach();
 }
 
 }  // namespace conclave::cli

@@ -29,4 +29,8 @@ class DirectoryClaim {
   std::jthread renewing_;
 };
 
+// A thread that is blocked on a hung disk keeps the files of its process open, even after SIGKILL. After this call,
+// SIGTERM releases the flock() of `descriptor`, and then kills the process. REQUIRES: the process has one thread.
+void unlock_at_sigterm(int descriptor);
+
 }  // namespace conclave::cli

@@ -87,6 +87,7 @@ class ScheduledRound {
     if (const auto locked = files_->lock(); !locked) {
       return locked.error().kind == ErrorKind::unavailable ? Result<>() : locked;  // another replica has the lock
     }
+    unlock_at_sigterm(files_->lock_descriptor());
     const auto rival = claim_.take(options_.replica);
     if (!rival) return std::unexpected(rival.error());
     if (*rival) {
@@ -311,7 +312,7 @@ class ScheduledRound {
   // --- backups
 
   Result<> take_backup(const Stored& archive) {
-    Stored stored = next(/*is_archive=*/false);
+    const Stored stored = next(/*is_archive=*/false);
     auto beside = Beside::begin(path_of(stored));
     if (!beside) return std::unexpected(beside.error());
     // Under load, a large snapshot takes minutes. The next round reports an error of the archive.
@@ -328,12 +329,13 @@ class ScheduledRound {
       return std::unexpected(saved.error());
     const Result<std::string> name = saved ? Result<std::string>("state") : save_by_replay(beside->directory());
     if (!name) return std::unexpected(name.error());
+    // The archive comes first, because a restore takes a backup without one for a sign of damage.
+    const Stored following{.number = stored.number, .is_archive = true, .time_ms = stored.time_ms};
+    source_->wait_until_written();  // The previous archive must reach the snapshot with which the new one begins.
+    const auto begun = is_intact(archive) ? begin_archive(following, archive) : replace_damaged(archive, following);
     if (auto named = beside->finish(beside->directory() + "/" + *name); !named) return named;
     has_verified_ = true;
     report_ += fmt::format("saved\t{}\n", printable(path_of(stored)));
-    stored.is_archive = true;
-    source_->wait_until_written();  // The previous archive must reach the snapshot with which the new one begins.
-    const auto begun = is_intact(archive) ? begin_archive(stored, archive) : replace_damaged(archive, stored);
     const auto removed = remove_expired();  // also if the disk was too full for the new archive
     return begun ? removed : begun;
   }
