@@ -37,8 +37,6 @@ class File {
     return sync();
   }
   virtual Result<uint64_t> size() = 0;
-  // Differs between two files that exist at the same time, so it shows that a name leads to another file. 0: unknown.
-  virtual uint64_t inode() { return 0; }
   // Extends with zeroes (allocated on disk) or cuts to `size`.
   virtual Result<> resize(uint64_t size) = 0;
 };

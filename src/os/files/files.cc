@@ -59,11 +59,6 @@ class File final : public env::File {
     return static_cast<uint64_t>(status.st_size);
   }
 
-  uint64_t inode() override {
-    struct stat status{};
-    return fstat(fd_.get(), &status) == 0 ? status.st_ino : 0;
-  }
-
   Result<> resize(uint64_t size) override {
     const auto old = this->size();
     if (!old) return std::unexpected(old.error());

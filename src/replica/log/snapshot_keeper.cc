@@ -29,6 +29,11 @@ Index covered_by(Index snapshot, const Options& options) {
 }
 }  // namespace
 
+Result<> check_snapshot_size(const Options& options, uint64_t bytes) {
+  if (options.disk_bytes == 0 || bytes <= options.disk_bytes / 2) return {};
+  return fail(ErrorKind::no_space, "the snapshot takes more than half of storage.disk_bytes");
+}
+
 struct SnapshotKeeper::Job {
   explicit Job(env::Executor& loop) : executor(loop) {}
   ~Job() { executor.cancel(pause); }
@@ -253,6 +258,7 @@ void SnapshotKeeper::step() {
   job_->writer->append(std::move(chunk), lasting ? storage::ChunkLife::lasting : storage::ChunkLife::once,
                        [this, number = job_number_, more, bytes, began, piece](Result<> written) {
                          if (!job_ || number != job_number_) return;
+                         if (written) written = check_snapshot_size(options_, job_->writer->size());
                          if (!written) return committed(std::unexpected(written.error()));
                          if (piece != 0) job_->pieces.places[piece].end = job_->writer->size();
                          if (more) return this->written(bytes, world_.clock.now() - began);

@@ -41,6 +41,10 @@ struct SnapshotBudget {
   bool has_room = true;   // The next snapshot is expected to fit.
 };
 
+// Fails with no_space if one snapshot would take more than half of Options::disk_bytes. That happens only if the
+// cell's other replicas have more room.
+Result<> check_snapshot_size(const Options& options, uint64_t bytes);
+
 class SnapshotKeeper {
  public:
   SnapshotKeeper(env::World& world, const Options& options, state::Service& service, storage::SnapshotStore& store,

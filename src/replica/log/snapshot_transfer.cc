@@ -96,7 +96,8 @@ void SnapshotTransfer::begin(ReplicaId from, const wire::peer::SnapshotOffer& of
                                    .ballot = offered.ballot,
                                    .zxid = offered.zxid,
                                    .taken_ms = offered.taken_ms};
-  auto receiver = store_.receive(meta, offered.size);
+  const Result<> fits = check_snapshot_size(options_, offered.size);
+  auto receiver = fits ? store_.receive(meta, offered.size) : std::unexpected(fits.error());
   if (!receiver) {
     log::error("replica", "cannot receive a snapshot", {{"reason", receiver.error().message}});
     return;

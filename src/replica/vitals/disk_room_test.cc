@@ -4,6 +4,7 @@
 
 #include "base/random.h"
 #include "replica/testing/cell.h"
+#include "replica/vitals/room_meter.h"
 
 namespace conclave::replica::disk_room_test {
 namespace {
@@ -75,6 +76,28 @@ TEST(DiskRoom, TheSettingBoundsTheFiles) {
   EXPECT_GT(one.fill() * 40'000, kRoom / 6);
   EXPECT_LE(one.most_used, kRoom);
   EXPECT_TRUE(one.deletes(1));
+}
+
+TEST(DiskRoom, TheSettingBoundsAReplicaWhosePeersHaveMoreRoom) {
+  TestCell cell(112, 3, [](Options& options) { options.disk_bytes = options.consensus.self == kOne ? kRoom : 0; });
+  cell.world.run_for(Duration::seconds(2));
+  Random random(1);
+  for (int count = 0; count < 300; ++count) {
+    std::string data(80'000, 0);
+    for (char& byte : data) byte = static_cast<char>(random.u64());
+    cell.write(ReplicaId(2), create(fmt::format("/{}", count), data));
+    for (int step = 0; step < 20; ++step) {
+      cell.world.run_for(Duration::millis(5));
+      ASSERT_LE(cell.world.host(kOne).disk().used_bytes(), kRoom * 3 / 2) << count;
+    }
+  }
+  EXPECT_GT(cell.at(ReplicaId(2)).state().memory_bytes(), 2 * kRoom);
+}
+
+TEST(DiskRoom, TheTrialForAQuotaStaysWithinTheSetting) {
+  RoomMeter meter(kRoom);
+  meter.note_failed_allocation();
+  EXPECT_EQ(meter.request(kRoom / 4, 0, /*is_short=*/true, Instant{1}).trial_bytes, kRoom / 4 * 3);
 }
 
 TEST(DeletedFiles, AreWrittenAgainFromMemory) {

@@ -10,6 +10,7 @@
 #include "base/probe.h"
 #include "storage/identity.h"
 #include "storage/segments/journal_format.h"
+#include "storage/segments/sector.h"
 
 namespace conclave::replica {
 namespace {
@@ -22,13 +23,31 @@ bool is_missing(const auto& result) {
   return !result && result.error().kind == ErrorKind::not_found;
 }
 
-bool lacks_identity(env::Files& files) {
+bool lacks_identity(env::Files& files, consensus::DiskId disk) {
   constexpr size_t kIdentityBytesMax = 1 << 16;
   const auto file =
       files.open(fmt::format("{}/{}", storage::kJournalDirectory, storage::kIdentityName), env::Files::Open::read_only);
   if (!file) return is_missing(file);
   const auto bytes = (*file)->read_at(0, kIdentityBytesMax);
-  return bytes && !storage::decode_identity(*bytes);
+  if (!bytes) return false;
+  const auto identity = storage::decode_identity(*bytes);
+  return !identity || identity->disk != disk;
+}
+
+// Returns whether the file with the segment's name has the last sector that was written to the segment.
+Result<bool> is_intact(env::Files& files, const storage::LiveSegment& segment) {
+  const auto file = files.open(path_of(segment), env::Files::Open::read_only);
+  if (!file) return is_missing(file) ? Result<bool>(false) : std::unexpected(file.error());
+  if (segment.written_to == 0) {
+    const auto size = (*file)->size();
+    if (!size) return std::unexpected(size.error());
+    return *size >= segment.size;
+  }
+  const uint64_t offset = segment.written_to - storage::kSectorBytes;
+  const auto sector = (*file)->read_at(offset, storage::kSectorBytes);
+  if (!sector) return std::unexpected(sector.error());
+  const uint64_t stamp = storage::sector_stamp(segment.number, segment.last_sequence, offset / storage::kSectorBytes);
+  return sector->size() == storage::kSectorBytes && storage::stamp_matches(stamp, storage::stamp_of(*sector));
 }
 
 }  // namespace
@@ -67,13 +86,14 @@ void FileCheck::check_journal() {
   if (extent.segments.back().first_sequence >= extent.end_sequence) return;  // Its file is being put in place.
   is_checking_journal_ = true;
   const auto listing = std::make_shared<Listing>();
-  Task look = [&files = world_.journal_files, segments = extent.segments, listing] {
+  Task look = [&files = world_.journal_files, disk = options_.consensus.disk, segments = extent.segments,
+               earlier = std::exchange(newest_checked_, extent.segments.back()), listing] {
     listing->lock = files.lock();
-    listing->lacks_identity = lacks_identity(files);
+    listing->lacks_identity = lacks_identity(files, disk);
     for (const storage::LiveSegment& segment : segments) {
-      const auto file = files.open(path_of(segment), env::Files::Open::read_only);
-      const auto size = file ? (*file)->size() : std::unexpected(file.error());
-      listing->segments.push_back(size ? Result<Seen>({(*file)->inode(), *size}) : std::unexpected(size.error()));
+      // If an older copy has overwritten the file, later batches follow a hole.
+      const Result<bool> was_intact = segment.number == earlier.number ? is_intact(files, earlier) : true;
+      listing->are_intact.push_back(was_intact.value_or(false) ? is_intact(files, segment) : was_intact);
     }
   };
   world_.journal_worker.submit(std::move(look), alive_.guard([this, segments = std::move(extent.segments), listing] {
@@ -88,28 +108,23 @@ void FileCheck::repair_journal(const std::vector<storage::LiveSegment>& segments
   } else if (!listing.lock) {
     return;  // The probe of the disk reports errors.
   }
-  first_seen_.erase(first_seen_.begin(), first_seen_.lower_bound(segments.front().number));
   Index last;
   std::optional<Index> lost_through;
   for (size_t place = 0; place < segments.size(); ++place) {
     const storage::LiveSegment& segment = segments[place];
-    const Result<Seen>& seen = listing.segments[place];
     last = std::max(last, segment.last);
-    const bool is_newest = place + 1 == segments.size();
-    if (!seen && !is_missing(seen)) return;
-    if (seen) {
-      const Seen first = first_seen_.try_emplace(segment.number, *seen).first->second;
-      if (seen->inode == first.inode && seen->size >= std::max(first.size, is_newest ? segment.size : 0)) continue;
-    }
+    if (!listing.are_intact[place]) return;
+    if (*listing.are_intact[place] && segment.number != damaged_segment_) continue;
+    damaged_segment_ = std::max(damaged_segment_, segment.number);
     if (!lost_through) note_loss(path_of(segment) + " was deleted, truncated or replaced");
     lost_through = last;
-    if (is_newest) driver_.journal().begin_new_segment();
+    if (place + 1 == segments.size()) driver_.journal().begin_new_segment();
   }
   if (lost_through && (lacks_snapshot_ || keeper_.newest() < *lost_through))
     return replace_with_snapshot(*lost_through);
   if (lost_through) return driver_.journal().release(*lost_through);
   if (!listing.lacks_identity) return;
-  note_loss(fmt::format("{}/{} was deleted or damaged", storage::kJournalDirectory, storage::kIdentityName));
+  note_loss(fmt::format("{}/{} was deleted, damaged or replaced", storage::kJournalDirectory, storage::kIdentityName));
   if (!lacks_snapshot_) roster_.save_identity([] {});
 }
 

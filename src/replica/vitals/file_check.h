@@ -7,7 +7,6 @@
 
 #include <cstdint>
 #include <functional>
-#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -36,13 +35,9 @@ class FileCheck {
   std::string loss() const;
 
  private:
-  struct Seen {
-    uint64_t inode = 0;
-    uint64_t size = 0;
-  };
   struct Listing {
     Result<> lock;
-    std::vector<Result<Seen>> segments;
+    std::vector<Result<bool>> are_intact;  // one for each segment
     bool lacks_identity = false;
   };
 
@@ -61,7 +56,8 @@ class FileCheck {
   const std::function<void(const Error&)> on_failure_;
 
   Instant next_run_;
-  std::map<uint64_t, Seen> first_seen_;  // of each segment in use
+  storage::LiveSegment newest_checked_;  // as it was at the last check
+  uint64_t damaged_segment_ = 0;         // the last one that was found damaged, which a later check might miss
   bool is_checking_journal_ = false;
   bool is_checking_snapshot_ = false;
   bool lacks_snapshot_ = false;

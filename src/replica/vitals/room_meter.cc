@@ -17,7 +17,8 @@ storage::ReserveRequest RoomMeter::request(uint64_t own_bytes, uint64_t reserve_
   const uint64_t reserve = std::min(reserve_bytes_max, room() / 16);
   storage::ReserveRequest request{.bytes = free_bytes_ >= 4 * reserve ? reserve : 0};
   if (now >= next_trial_ && (std::exchange(has_failed_, false) || (quota_ && is_short))) {
-    request.trial_bytes = std::max({own_bytes, quota_.value_or(0), kTrialBytesMin});
+    const uint64_t allowed = bytes_max_ - std::min(bytes_max_, own_bytes);
+    request.trial_bytes = std::min(allowed, std::max({own_bytes, quota_.value_or(0), kTrialBytesMin}));
   }
   return request;
 }

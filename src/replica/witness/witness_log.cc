@@ -75,6 +75,7 @@ void WitnessLog::maintain() {
 bool WitnessLog::may_forget(const Block& block) const {
   if (bytes() - block.bytes < options_.witness_log_bytes || block.end.index > kept_elsewhere_) return false;
   if (bytes() > options_.witness_log_bytes * kTimesForLaggards) return true;
+  if (options_.disk_bytes != 0 && bytes() > options_.disk_bytes / 4) return true;
   return std::ranges::none_of(reports_, [&](const auto& known) {
     const Report& report = known.second;
     const bool runs = world_.clock.now() - report.at <= kReportValid;

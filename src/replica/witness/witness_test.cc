@@ -200,6 +200,24 @@ TEST_P(WitnessCell, KeepsMoreForAReplicaWithASlowDiskUpToABound) {
   EXPECT_LT(status(kWitness).witness_log_bytes, 2 * kLogBytes);
 }
 
+TEST_P(WitnessCell, KeepsNoMoreForAReplicaWithASlowDiskThanFitsItsOwnDisk) {
+  constexpr uint64_t kDiskBytes = 16 << 20;
+  cell = std::make_unique<TestCell>(5, 3, [](Options& options) {
+    configure(options, kWitness);
+    options.witness_log_bytes = kDiskBytes / 8;
+    if (options.consensus.witness) options.disk_bytes = kDiskBytes;
+  });
+  ASSERT_TRUE(elects());
+  first = master();
+  ASSERT_TRUE(cell->write(first, create("/a")));
+  cell->world.host(first == kOne ? kTwo : kOne).disk().stall();
+  for (int count = 0; count < 200; ++count) {
+    const auto reply = cell->write(first, set("/a", std::string(100'000, '.')));
+    ASSERT_TRUE(reply && reply->outcome.code == state::Code::ok) << "write " << count;
+    cell->world.run_for(Duration::millis(50));
+  }
+}
+
 TEST_P(WitnessCell, OneThatIsFarBehindGetsNoSnapshotAndVotesAgain) {
   begin();
   crash(kWitness);

@@ -346,6 +346,8 @@ class JournalImpl final : public Journal {
                   [](JournalImpl&, bool /*is_done*/) {});
     }
     if (job->writes) {
+      position_.segments.back().written_to = position_.offset;
+      position_.segments.back().last_sequence = job->place.sequence;
       ++syncs_done_;
       records_ += job->batch.records();
       bytes_appended_ += job->batch.bytes().size();

@@ -85,6 +85,9 @@ struct LiveSegment {
   uint64_t size = 0;
   Index last;  // highest index that it may hold
   uint64_t first_sequence = 0;
+  // The end and the sequence number of the last batch that this process has made durable in it, or 0.
+  uint64_t written_to = 0;
+  uint64_t last_sequence = 0;
 };
 
 // The part of the journal that is durable, for a JournalCursor.

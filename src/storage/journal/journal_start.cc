@@ -121,9 +121,13 @@ Result<Position> begin_segment(env::Files& files, JournalDisk& disk, const Recov
     if (auto ok = disk.cut(previous, used); !ok) return std::unexpected(ok.error());
     position.segments.back().size = used;
   }
-  position.segments.push_back(
-      {.number = number, .size = size, .last = batch.touched().last, .first_sequence = first_sequence});
   position.offset = kSegmentHeaderBytes + bytes;
+  position.segments.push_back({.number = number,
+                               .size = size,
+                               .last = batch.touched().last,
+                               .first_sequence = first_sequence,
+                               .written_to = position.offset,
+                               .last_sequence = first_sequence});
   position.next_sequence = first_sequence + 1;
   return position;
 }
