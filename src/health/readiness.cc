@@ -14,7 +14,8 @@ bool hears(const admin::Member& listener, const admin::Member& speaker) {
 
 // Failed voters still answer heartbeats, so a master can stay in office although it cannot commit. A master whose disk
 // returns errors exits at the next write, and would have handed over if another replica could lead. During an
-// election, the replica goes by the voters that it reaches itself.
+// election, the replica goes by the voters that it reaches itself. A peer that hears more voters than it does may still
+// be following the master, so that there is no election.
 bool is_cell_stuck(const admin::ReplicaStatus& status) {
   const admin::Member* const master = status.find(status.master ? status.master : status.id);
   const auto has_failed = [](const admin::Member& one) {
@@ -22,8 +23,14 @@ bool is_cell_stuck(const admin::ReplicaStatus& status) {
   };
   if (master == nullptr) return false;
   if (has_failed(*master) && master->progress->ailment == admin::Ailment::disk_error) return true;
+  const auto hears_more = [&](const admin::Member& one) {
+    return one.progress && std::ranges::any_of(status.members, [&](const admin::Member& other) {
+             return other.voter && hears(one, other) && !hears(*master, other);
+           });
+  };
   const auto helps = [&](const admin::Member& one) {
-    return one.voter && !has_failed(one) && hears(*master, one) && hears(one, *master);
+    return one.voter && !has_failed(one) && hears(*master, one) && hears(one, *master) &&
+           (status.master || !hears_more(one));
   };
   return std::ranges::count_if(status.members, helps) <=
          std::ranges::count_if(status.members, &admin::Member::voter) / 2;

@@ -84,7 +84,8 @@ std::string why_roll_needs(const std::vector<Seat>& roll, const admin::ReplicaSt
   if (is_only_one(roll, id, serves_locks)) return "no other healthy voter serves the lock service";
   if (is_only_one(roll, id, serves_etcd)) return "no other healthy replica serves the etcd API";
   if (own != roll.end() && serves_clients(*own) && std::ranges::none_of(roll, takes_its_clients)) {
-    return "all other healthy replicas refuse new connections";
+    return "all other healthy replicas refuse new connections, so its clients could not move; close unused "
+           "connections, or stop it without this check";
   }
   return why_writes_need(roll, master, id);
 }

@@ -92,6 +92,19 @@ TEST(Readiness, AReplicaThatRefusesConnectionsIsReadyOnlyIfNoOtherTakesClients) 
   EXPECT_TRUE(is_ready());
 }
 
+TEST(Readiness, AReplicaWithoutAMasterIsReadyOnlyDuringAnElection) {
+  TestReports cell(3);
+  const auto is_ready = [&cell] {
+    admin::ReplicaStatus status = cell.status(2);
+    status.serves = true;  // It has not given up on finding a master yet.
+    return readiness_of(status).is_ready;
+  };
+  cell.cut(1, 2);
+  EXPECT_FALSE(is_ready()) << "replica 3 still follows replica 1";
+  cell.stop(1);
+  EXPECT_TRUE(is_ready());
+}
+
 TEST(Readiness, AFollowerJudgesTheQuorumAsItsMasterSeesIt) {
   for (const auto& [from, to] : {std::pair{1, 5}, {5, 1}}) {
     TestReports cell(5);

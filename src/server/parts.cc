@@ -132,12 +132,16 @@ Parts::Parts(const Configuration& c, os::World& world, ServiceManager& manager,
   const auto refuses_connections = [this] {
     return has_few_descriptors() || std::ranges::any_of(parts_, &Part::refuses_connections);
   };
-  options.refuses_connections = refuses_connections;
+  options.refuses_connections = [this, refuses_connections] {
+    return refuses_connections() || memory_->has_never_fitted();
+  };
   auto& replica = add<ReplicaPart>(c.cell, c.replica, std::move(options), world, manager, audit, std::move(failed));
   const auto status = [this, &world, &replica, refuses_connections, settings = changed_shared_settings(c)] {
     wire::admin::ReplicaStatus whole = report_of(replica.replica());
     whole.build = build_name();
-    whole.services.refuses_connections = refuses_connections();
+    // The connection that asks may have taken the last free place, so the replica must have been full before, too.
+    whole.services.refuses_connections =
+        refuses_connections() && whole.progress() != nullptr && whole.progress()->refuses_clients;
     whole.clock_ms = world.env().clock.wall_ms();
     whole.settings.insert(settings.begin(), settings.end());
     if (const OpenPorts ports = remote_ports(open_ports_()); ports != remote_ports({}))
@@ -146,7 +150,7 @@ Parts::Parts(const Configuration& c, os::World& world, ServiceManager& manager,
     return whole;
   };
   auto& network = add<NetworkPart>(c.network, world);
-  auto& memory = add<MemoryPart>(c.memory, limit, c.self().witness, world, replica, network, refusals);
+  memory_ = &add<MemoryPart>(c.memory, limit, c.self().witness, world, replica, network, refusals);
   auto& tenants_part = add<TenantsPart>(c.tenants, world, replica, refusals);
   const auto tenants = tenants_part.tenants();
   auto& past = add<PastPart>(world, replica);
@@ -169,10 +173,10 @@ Parts::Parts(const Configuration& c, os::World& world, ServiceManager& manager,
   };
   client_settings.status = [status] { return encode(status()); };
   // The probes of one API ignore the connection limits of the others.
-  const auto why_not_ready = [status, &memory](const Part& api) {
+  const auto why_not_ready = [this, status](const Part& api) {
     wire::admin::ReplicaStatus own = status();
     own.services.refuses_connections =
-        api.refuses_connections() || memory.refuses_connections() || has_few_descriptors();
+        api.refuses_connections() || memory_->refuses_connections() || has_few_descriptors();
     const health::Readiness readiness = health::readiness_of(own);
     return readiness.is_ready ? std::string() : readiness.text;
   };

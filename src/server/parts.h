@@ -15,6 +15,8 @@
 
 namespace conclave::server {
 
+class MemoryPart;
+
 class Parts {
  public:
   // `failed`: the disk does, and the server has to stop. `superseded`: the cell goes on elsewhere, with the same
@@ -45,6 +47,7 @@ class Parts {
   std::vector<process::Metric> exported_metrics() const;
 
   std::vector<std::unique_ptr<Part>> parts_;
+  const MemoryPart* memory_ = nullptr;
   const Part* zookeeper_api_ = nullptr;
   std::function<OpenPorts()> open_ports_;
   std::function<bool()> serves_locks_;

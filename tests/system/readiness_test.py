@@ -193,14 +193,14 @@ QUICK_FAULTS = ("read_only_disk", "foreign_certificate", "no_descriptors")
 
 def visit_ready_replicas(cell):
     """Returns the ready replicas. A probe may stay green for the moment in which the replica notices a change."""
-    def is_truthful(number):
-        green[number] = cell.green_probes(number)
-        return not green[number] or cell.serves(number)
-
-    green = {}
+    green, noticed_at = {}, time.monotonic() + stretched(NOTICED_WITHIN_S)
     for number in set(cell.replicas) - {cell.paused}:
-        wait_for(lambda: is_truthful(number), NOTICED_WITHIN_S,
-                 lambda: f"replica {number} serves, or is not ready at {green[number]}")
+        while True:
+            is_late, green[number] = time.monotonic() > noticed_at, cell.green_probes(number)
+            if not green[number] or cell.serves(number):
+                break
+            expect(not is_late or not cell.green_probes(number),
+                   f"replica {number} does not serve, but is ready at {green[number]}")
     return [number for number in green if green[number]]
 
 
@@ -295,13 +295,22 @@ def files_are_written_again():
             replace_journal(cell.replicas[1])
             return damaged
 
+        def overwrite():
+            newest = max(journal.glob("segment-*"))
+            earlier = newest.read_bytes()
+            cell.api().put(b"in between")
+            for _ in range(2):  # The files are checked as often as the idle disk is probed.
+                (journal.parent / "PROBE").unlink(missing_ok=True)
+                wait_for((journal.parent / "PROBE").exists, DEADLINE_S, "a check")
+            with newest.open("r+b") as file:
+                file.write(earlier)
+            return [newest]
+
         cell.begin()
-        for number, damage in enumerate((replace, lambda: truncate(min(journal.glob("segment-*"))))):
+        for number, damage in enumerate((replace, overwrite, lambda: truncate(min(journal.glob("segment-*"))))):
             cell.api().put(b"before %d" % number)
             cell.kill(1)
             cell.begin()
-            (journal.parent / "PROBE").unlink(missing_ok=True)
-            wait_for((journal.parent / "PROBE").exists, DEADLINE_S, "the first checks")
             damaged = damage()
             cell.api().put(b"after %d" % number)
             cell.wait_cause(1, "files_missing")
@@ -310,7 +319,7 @@ def files_are_written_again():
         wait_for(lambda: (journal / "identity").stat().st_size, DEADLINE_S, cell.describe)
         cell.kill(1)
         cell.begin()
-        expect(len(cell.api().keys()) == 4, "acknowledged writes are lost")
+        expect(len(cell.api().keys()) == 7, "acknowledged writes are lost")
 
 
 def overload():
@@ -323,6 +332,24 @@ def overload():
             wait_for(lambda: [get(one.http_port, "/ready")[0] for one in cell.replicas.values()] == answers, DEADLINE_S,
                      f"/ready answers {answers}")
             expect(number != 2 or not cell.can_stop(3), "the last replica that accepts clients can be stopped")
+
+
+def no_ready_peer():
+    """Replicas at their connection limit stay ready if the only other one has started with too little memory."""
+    with ProbedCell(settings={"conclave.etcd.connections_max": 1}) as cell:
+        cell.begin()
+        outrun_log(cell.hosts(), 4)
+        cell.stop(3)
+        cell.master()
+        cell.settings["conclave.memory.tree_bytes_max"] = 1 << 20
+        cell.configure(cell.replicas[3])
+        cell.start(3)
+        wait_for(lambda: "memory" in get(cell.replicas[3].http_port, "/ready")[1], DEADLINE_S, cell.describe, 0.1)
+        with connect(cell.api(1).port), connect(cell.api(2).port):
+            for number in 1, 2:
+                cell.wait_cause(number, "connections_full")
+                wait_for(lambda: get(cell.replicas[number].http_port, "/ready")[1].startswith("ready, but"), DEADLINE_S,
+                         cell.describe, 0.1)
 
 
 def last_free_connection():
@@ -380,7 +407,8 @@ def main():
              "rolling_by_ready": lambda: rolling_restart("/ready"),
              "rolling_by_etcdctl": lambda: rolling_restart("endpoint health"),
              **{case.__name__: case for case in (lost_disk_is_not_ready, files_are_written_again, overload,
-                                                 last_free_connection, limit_of_one_api, file_calls_run_on_workers)}}
+                                                 no_ready_peer, last_free_connection, limit_of_one_api,
+                                                 file_calls_run_on_workers)}}
     parser = options(cases, __doc__)
     parser.add_argument("--seed", type=int, default=1)
     parser.add_argument("--fault", choices=FAULTS, action="append", help="limits `all_faults`; may be repeated")

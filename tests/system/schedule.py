@@ -139,7 +139,7 @@ RUNS = {
                   Run(ENGINES, 600, only=("all_faults",)),
                   Run(ENGINES, 600, "--seed 2", only=("all_faults",), engine="raft"),
                   Run(ENGINES, 600, "--seed 3", only=("all_faults",), engine="zab"),
-                  Run(LATENCY, 120, only=("rolling_by_ready", "rolling_by_etcdctl"))],
+                  Run(LATENCY, 600, only=("rolling_by_ready", "rolling_by_etcdctl", "all_faults"))],
     "reference": [Run(FULL, 150)],
     "registry": [Run(FULL, 200),
                  Run(LATENCY, 100, only=("meet", "killed"))],

@@ -38,6 +38,13 @@ TEST_F(FrontEndTest, OperatorsHaveABoundedReserveOfConnections) {
   EXPECT_FALSE(application.closed());
 }
 
+TEST_F(FrontEndTest, AnOperatorDoesNotDisplaceAClientThatHasJustConnected) {
+  start({.limits = {.connections_max = 1}});
+  TestClient application = open();
+  EXPECT_TRUE(open().connect({.timeout_ms = 10'000, .password = wire::kOperatorPassword}));
+  EXPECT_TRUE(application.connect());
+}
+
 TEST_F(FrontEndTest, WhoAsksForNothingMakesRoomForOthers) {
   start({.limits = {.connections_per_address_max = 3, .connections_max = 4}});
   TestClient client = connected("10.0.0.1");

@@ -78,16 +78,29 @@ bool Server::admit(const env::Address& peer, WatcherId number) {
   const size_t here = known == per_address_.end() ? 0 : known->second.connections;
   const bool address_full = limits.connections_per_address_max > 0 && here >= limits.connections_per_address_max;
   if (address_full && !make_room(known->second.greeting)) return note_refusal(peer, address_full), false;
-  auto ordinary = with_deadline_ | std::views::filter([this](WatcherId one) { return !reserved_.contains(one); });
-  if (!is_full() || make_room(ordinary)) return true;
-  if (reserved_.size() >= kReservedConnections && !make_room(reserved_)) return note_refusal(peer, false), false;
+  if (!is_full()) return true;
+  if (reserved_.size() >= kReservedConnections) {
+    if (make_ordinary_room()) return true;
+    if (!make_room(reserved_)) {
+      note_refusal(peer, /*is_address_full=*/false);
+      return false;
+    }
+  }
   reserved_.insert(number);
   return true;
 }
 
+bool Server::make_ordinary_room() {
+  auto ordinary = with_deadline_ | std::views::filter([this](WatcherId one) { return !reserved_.contains(one); });
+  return make_room(ordinary);
+}
+
 bool Server::admits_application(const Connection& connection) {
-  if (!is_full()) reserved_.erase(connection.number());
   if (!reserved_.contains(connection.number())) return true;
+  if (!is_full() || make_ordinary_room()) {
+    reserved_.erase(connection.number());
+    return true;
+  }
   note_refusal(connection.peer(), /*is_address_full=*/false);
   return false;
 }

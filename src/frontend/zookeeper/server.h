@@ -116,6 +116,8 @@ class Server final : public replica::ReplicaObserver, private ConnectionHost, pr
   void note_refusal(const env::Address& peer, bool is_address_full);
   template <class Numbers>
   bool make_room(Numbers& among);
+  // Does that among the connections that are not reserved for operators.
+  bool make_ordinary_room();
   // The established connection of this session, or null.
   Connection* connection_of(SessionId session) const;
 

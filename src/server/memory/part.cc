@@ -130,7 +130,12 @@ void MemoryPart::describe(wire::admin::ReplicaStatus* status) const {
                     .history_bytes = keyspace.history_bytes(),
                     .overwritten_bytes = keyspace.history_bytes() - keyspace.deleted_bytes(),
                     .has_refused = refusals_->is_recently_full()};
-  status->never_fitted = !has_fitted_ && limit != 0 && !fits(state, limit);
+  status->never_fitted = has_never_fitted();
+}
+
+bool MemoryPart::has_never_fitted() const {
+  const uint64_t limit = limit_->tree_bytes_max();
+  return !has_fitted_ && limit != 0 && !fits(replica_.replica().state(), limit);
 }
 
 bool MemoryPart::refuses_connections() const {

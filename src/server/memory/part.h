@@ -28,6 +28,8 @@ class MemoryPart final : public Part {
   void begin() override { is_witness_ ? give_back() : look(); }
   void describe(wire::admin::ReplicaStatus* status) const override;
   bool refuses_connections() const override;
+  // Returns whether the state has exceeded the limit ever since the start.
+  bool has_never_fitted() const;
   std::vector<PartFigures> figures() const override;
 
  private:
