@@ -16,7 +16,7 @@ namespace conclave::env {
 // `bytes` is the content of `name`, which need not be there yet. Meanwhile they are in NAME.new.
 Result<> write_whole(Files& files, std::string_view name, BytesView bytes);
 
-// Creates or truncates the file DIRECTORY/NAME. If somebody has deleted the directory, that is created again too.
+// Creates or truncates the file DIRECTORY/NAME. If the directory has been deleted, it is created again too.
 Result<std::unique_ptr<File>> create_with_directory(Files& files, std::string_view name);
 
 // The last two steps, for a file that is written piece by piece: `written`, which is complete and synced, takes the

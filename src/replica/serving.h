@@ -1,6 +1,6 @@
 // Whether this replica serves clients: while the cell has a master that hears it, and for Options::serving_grace
-// without one. It begins only when it has caught up. A pause of this process does not count. Afterwards it accepts no
-// new clients, but requests with a timeout of their own, and their clients, continue to wait. Loop thread only.
+// without one. It begins only when it has caught up. The grace period excludes pauses of this process. After it, the
+// replica accepts no new clients, but requests with a timeout of their own continue to wait. Loop thread only.
 #pragma once
 
 #include <functional>

@@ -68,7 +68,7 @@ class SnapshotKeeper {
   // applied now is durable or has failed.
   void begin_now(std::move_only_function<void()> done);
   // Calls `done`, in a later turn, with a snapshot that has everything applied by now: if one is being taken, with the
-  // next. Nobody who writes waits for it, so it may take long. With Age::new_file, no existing file will do.
+  // next. Writes do not wait for it, so it may take long. With Age::new_file, no existing file will do.
   enum class Age : uint8_t { any, new_file };
   void take(std::move_only_function<void(Result<storage::SnapshotFile>)> done, Age age = Age::any);
   // The state is about to be replaced: gives up a snapshot under way, and takes none until adopted().

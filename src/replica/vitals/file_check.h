@@ -1,4 +1,4 @@
-// Notices that somebody has deleted, truncated or replaced files that a restart would need, and writes them again from
+// Detects that files which a restart would need were deleted, truncated or replaced, and writes them again from
 // memory. A process can keep writing to such a file without an error. Loop thread only; disk calls run on the workers.
 //
 // The journal first continues in a new segment, then a snapshot replaces the lost entries, and the identity comes last.

@@ -230,7 +230,7 @@ class FileErrors : public ::testing::TestWithParam<consensus::EngineKind> {
         if (!FailingFiles::affects(fault.trouble, needs) || ++seen % stride != 0) continue;
         FileErrorRun run(GetParam(), fault);
         EXPECT_EQ(run.run(), "") << site << ": " << kTroubleNames.at(number / 2)
-                                 << (fault.lasts ? ", for good" : ", once");
+                                 << (fault.lasts ? ", persistently" : ", once");
         EXPECT_TRUE(run.files->has_struck) << site;
         ++tried;
       }

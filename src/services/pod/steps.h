@@ -27,7 +27,7 @@ struct PodView {
   std::optional<int64_t> replicas;  // that the StatefulSet is to have; nothing: not known
   MemberConfig members;
   std::string why_needed = {};  // as health::why_needed
-  bool changing = false;        // a change of the members is under way, which needs two majorities
+  bool changing = false;        // a membership change is in progress, which needs two majorities
   // The pod's own server:
   bool serves = false;
   bool leads = false;
