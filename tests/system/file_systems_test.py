@@ -8,6 +8,7 @@ import contextlib
 import fcntl
 import functools
 import os
+import shutil
 import sys
 
 from harness.cases import expect, run_chosen
@@ -25,7 +26,7 @@ def replica_on(kind, size="320M", settings=None):
         disk.mkdir()
         output("truncate", "-s", size, image)
         output(f"mkfs.{kind}", "-q", image)
-        output("mount", "-o", "loop", image, disk)
+        output("mount", "-o", "loop,commit=600" if kind == "btrfs" else "loop", image, disk)
         try:
             replica.data_dir = disk / "data"
             output(*(("btrfs", "subvolume", "create") if kind == "btrfs" else ("mkdir",)), replica.data_dir)
@@ -71,6 +72,18 @@ def filled_by_another_program(kind):
             (disk / "other").unlink()
         wait_for(lambda: put(cell, written), DEADLINE_S, cell.describe)
         expect_after_restart(cell, written)
+
+
+def freed_space_is_reported(kind):
+    """A journal that lacks space waits for the reported free space, which btrfs updates only when it commits."""
+    with replica_on(kind, settings={"preAllocSize": 1024}) as (cell, disk):
+        cell.begin()
+        cell.wait_green()
+        output("fallocate", "--length", "128M", disk / "other")
+        output("sync", "--file-system", disk)
+        before = shutil.disk_usage(disk).free
+        (disk / "other").unlink()
+        wait_for(lambda: shutil.disk_usage(disk).free > before + 100 * MIB, DEADLINE_S, "the space is free")
 
 
 def under_a_quota(kind):
@@ -128,7 +141,8 @@ def frozen_during_a_backup(kind):
 
 CASES = {f"{case.__name__} on {kind}": functools.partial(case, kind)
          for case, kinds in ((filled_by_another_program, "ext4 xfs btrfs"), (under_a_quota, "ext4 xfs btrfs"),
-                             (shut_down, "ext4 xfs"), (frozen_during_a_backup, "ext4")) for kind in kinds.split()}
+                             (shut_down, "ext4 xfs"), (frozen_during_a_backup, "ext4"),
+                             (freed_space_is_reported, "btrfs")) for kind in kinds.split()}
 
 if __name__ == "__main__":
     enter_namespaces()

@@ -6,8 +6,12 @@
 #include <dirent.h>
 #include <fcntl.h>
 #include <filesystem>
+#include <linux/btrfs.h>
+#include <linux/magic.h>
 #include <sys/file.h>
+#include <sys/ioctl.h>
 #include <sys/stat.h>
+#include <sys/statfs.h>
 #include <sys/statvfs.h>
 #include <sys/uio.h>
 
@@ -18,6 +22,14 @@ namespace {
 
 constexpr mode_t kFileMode = 0600;
 constexpr mode_t kDirectoryMode = 0700;
+constexpr uint64_t kLittleSpaceBytes = 256 << 20;
+
+// btrfs reports the space of deleted files only after its next commit, which is up to 30 s away by default.
+void start_btrfs_commit(int directory) {
+  struct statfs status{};
+  if (fstatfs(directory, &status) != 0 || status.f_type != BTRFS_SUPER_MAGIC) return;
+  (void)ioctl(directory, BTRFS_IOC_START_SYNC, nullptr);  // If this fails, the periodic commit follows.
+}
 
 class File final : public env::File {
  public:
@@ -329,7 +341,9 @@ Result<uint64_t> Files::free_bytes() {
   if (fstatvfs(root_.get(), &status) != 0) return errno_fail(errno, "statfs", path_);
   if (status.f_blocks == 0) return INT64_MAX;  // The file system has no size, as ramfs and some FUSE file systems.
   if (status.f_files != 0 && status.f_ffree == 0) return 0;
-  return uint64_t{status.f_bavail} * status.f_frsize;
+  const uint64_t bytes = uint64_t{status.f_bavail} * status.f_frsize;
+  if (bytes < kLittleSpaceBytes) start_btrfs_commit(root_.get());
+  return bytes;
 }
 
 }  // namespace conclave::os
