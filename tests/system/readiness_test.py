@@ -389,6 +389,8 @@ def file_calls_run_on_workers():
         cell.api(3).call("maintenance/status")
         run("doctor", "--servers", cell.hosts(3), code=None)
         run("member", "transfer", 3, "--servers", cell.hosts())
+        # The replica looks for this file every two seconds, so a shorter run would not show that call.
+        wait_for(lambda: "etcd-root-password" in trace.read_text(), DEADLINE_S, "the periodic check for a password")
         pid = replica.pid
         threads = {task.name: (task / "comm").read_text().strip()
                    for task in pathlib.Path(f"/proc/{pid}/task").iterdir()}
@@ -397,7 +399,7 @@ def file_calls_run_on_workers():
         calls = re.split(rf"(?m)^{pid} +epoll_p?wait.*\n", trace.read_text(), maxsplit=1)[1].splitlines()
         by_thread = {threads[call.split()[0]]: call for call in calls if f"<{replica.data_dir}" in call
                      or re.match(rf'\d+ +\w+\((AT_FDCWD[^,]*, )?"{replica.data_dir}', call)}
-        expect({"journal", "snapshots"} <= set(by_thread) <= {"journal", "snapshots", "reclaimer"}, str(by_thread))
+        expect(set(by_thread) - {"reclaimer"} == {"journal", "snapshots", "etcd-passwords"}, str(by_thread))
         expect(BY_SNAPSHOT in replica.log.read_text(), "the replica did not need a snapshot")
 
 
