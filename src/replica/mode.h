@@ -1,7 +1,10 @@
-// What a replica does with its state, and whether it acts as the master. Every transition is checked. Pure.
+// What a replica does with its state. This is the only record of it: the other parts read it from here, and only
+// Replica changes it. Every transition is checked. Pure.
 //
 //   applying <-> delivering        applying, delivering -> loading -> applying
 //                                  applying, delivering -> healing -> applying
+//
+// The role is the engine's (Replica::role), and a replica acts as the master exactly while its Proposer is active.
 #pragma once
 
 #include <cstdint>
@@ -19,17 +22,12 @@ class Mode {
     loading,     // It is far behind, and loads a snapshot from a peer.
     healing,     // Its state is corrupt, and is being replaced.
   };
-  enum class Lead : uint8_t {
-    none,
-    elected,  // The engine is the master, and the state has not caught up yet.
-    active,   // It evaluates requests.
-  };
 
   explicit Mode(bool is_witness) : state_(is_witness ? State::witness : State::applying) {}
 
   State state() const { return state_; }
-  Lead lead() const { return lead_; }
   bool is_witness() const { return state_ == State::witness; }
+  bool is_healing() const { return state_ == State::healing; }
   bool has_usable_state() const { return state_ == State::applying || state_ == State::delivering; }
   bool replaces_state() const { return state_ == State::loading || state_ == State::healing; }
 
@@ -38,7 +36,7 @@ class Mode {
     if (has_usable_state()) state_ = is_delivering ? State::delivering : State::applying;
   }
   void begin_replacing(State how) {
-    CONCLAVE_ASSERT(has_usable_state() && lead_ != Lead::active);
+    CONCLAVE_ASSERT(has_usable_state());
     state_ = how;
     CONCLAVE_ASSERT(replaces_state());
   }
@@ -46,15 +44,9 @@ class Mode {
     CONCLAVE_ASSERT(replaces_state());
     state_ = State::applying;
   }
-  void set_lead(Lead lead) {
-    CONCLAVE_ASSERT(lead == Lead::none || !is_witness());
-    CONCLAVE_ASSERT(lead != Lead::active || (lead_ == Lead::elected && has_usable_state()));
-    lead_ = lead;
-  }
 
  private:
   State state_;
-  Lead lead_ = Lead::none;
 };
 
 }  // namespace conclave::replica

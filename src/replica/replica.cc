@@ -110,18 +110,18 @@ Replica::Replica(const env::World& world, Options options, ReplicaOnDisk recover
       laggards_(world_, keeper_, driver_, longest_silence(options_.consensus.election_timeout_max)),
       transfer_(world_, options_, *snapshots_, keeper_, laggards_, driver_, turns_,
                 [this](const storage::SnapshotFile& file) { install(file); }),
-      healing_(world_, options_, *service_, *snapshots_, driver_, roster_, keeper_, transfer_, loader_, *this),
+      healing_(world_, options_, mode_, *service_, *snapshots_, driver_, roster_, keeper_, transfer_, loader_, *this),
       digests_(world_, options_, *service_, driver_, roster_, transfer_, healing_),
       ranks_(static_cast<uint32_t>(options_.rank), options_.rank_wait),
       departure_(world_, options_, driver_, roster_, ranks_, progress_, requests_),
       signs_(
-          world_, options_, *service_, deadlines_, driver_, turns_,
+          world_, options_, *service_, deadlines_, driver_, turns_, [this] { return requests_.leads(); },
           [this](int64_t lease) { return requests_.renew_settled_lease(lease); },
           [this](uint64_t batch, std::span<const SessionId> except) {
             for (ReplicaObserver* observer : observers_) observer->on_touches_confirmed(batch, except);
           }),
       serving_(
-          world_.clock, options_, roster_, signs_, requests_, [this] { return is_catching_up(); },
+          world_.clock, options_, mode_, roster_, signs_, requests_, [this] { return is_catching_up(); },
           [this](bool serving) {
             if (serving) roster_.on_serving();
             for (ReplicaObserver* observer : observers_) observer->on_serving_changed(serving);
@@ -242,26 +242,17 @@ void Replica::tick() {
   if (roster_.cell_uid() == CellUid() && !loader_.active()) note_cell();
   admission_.on_tick();
   if (mode_.state() != Mode::State::loading) digests_.on_tick();
-  if (mode_.state() == Mode::State::healing && role_.role == consensus::Role::master) departure_.hand_over();
+  if (mode_.is_healing() && role_.role == consensus::Role::master) departure_.hand_over();
   serving_.review();
-  check_mode();
+  CONCLAVE_ASSERT(mode_.has_usable_state() || (!serving_.serves() && !requests_.leads()));
   turns_.end_now();
-}
-
-void Replica::check_mode() const {
-  CONCLAVE_ASSERT(mode_.is_witness() == (witness_log_ != nullptr));
-  CONCLAVE_ASSERT((mode_.state() == Mode::State::healing) == healing_.active());
-  CONCLAVE_ASSERT(!loader_.active() || mode_.replaces_state());
-  CONCLAVE_ASSERT(!serving_.serves() || mode_.has_usable_state());
-  CONCLAVE_ASSERT((mode_.lead() == Mode::Lead::active) == requests_.leads());
-  CONCLAVE_ASSERT(mode_.lead() == Mode::Lead::none || role_.role == consensus::Role::master);
 }
 
 // --- the engine's outputs
 
 env::Progress Replica::on_committed(const consensus::Entry& entry, Budget& budget) {
   if (mode_.is_witness()) return on_committed_at_witness(entry);
-  const bool holds = mode_.state() == Mode::State::healing && !healing_.is_replacing();
+  const bool holds = mode_.is_healing() && !healing_.is_replacing();
   if (mode_.state() != Mode::State::applying && !holds) return env::Progress::blocked;
   if (keeper_.holds_up_applying()) return turns_.end_soon(), env::Progress::blocked;
   if (holds && entry.kind != consensus::EntryKind::membership) {
@@ -337,10 +328,9 @@ void Replica::on_role(const consensus::RoleChange& reported) {
   const bool parted = roster_.left_out() && !leads && !follows && !was_master;
   if (!parted) requests_.on_master(leads || follows ? role.master : ReplicaId(), role.ballot.epoch());
   if (leads) leads_since_ = now();
-  mode_.set_lead(leads ? Mode::Lead::elected : Mode::Lead::none);
   if (leads) {
     lead_if_ready();
-    if (mode_.lead() == Mode::Lead::elected) end_mastership();  // of an earlier epoch
+    if (is_newly_elected()) end_mastership();  // of an earlier epoch
   } else if (follows) {
     signs_.follow(role.ballot);
   }
@@ -353,11 +343,14 @@ void Replica::on_role(const consensus::RoleChange& reported) {
   turns_.end_soon();
 }
 
+// Each epoch has one mastership, so a master that has ended it early does not begin it again.
+bool Replica::is_newly_elected() const {
+  return role_.role == consensus::Role::master && !requests_.has_led(role_.ballot.epoch());
+}
+
 // The evaluator needs everything of earlier epochs applied. A replica that heals hands over instead.
 void Replica::lead_if_ready() {
-  if (mode_.lead() != Mode::Lead::elected || !mode_.has_usable_state() || driver_.applied() < driver_.committed())
-    return;
-  mode_.set_lead(Mode::Lead::active);
+  if (!is_newly_elected() || !mode_.has_usable_state() || driver_.applied() < driver_.committed()) return;
   requests_.lead(role_.ballot.epoch());
   for (ReplicaObserver* observer : observers_) observer->on_mastership(role_.ballot.epoch());
   signs_.on_mastership_changed();
@@ -366,7 +359,6 @@ void Replica::lead_if_ready() {
 
 void Replica::end_mastership() {
   if (!requests_.leads()) return;
-  if (mode_.lead() == Mode::Lead::active) mode_.set_lead(Mode::Lead::none);
   requests_.end();
   signs_.on_mastership_changed();
   for (ReplicaObserver* observer : observers_) observer->on_mastership(std::nullopt);
@@ -392,13 +384,13 @@ void Replica::send_snapshot(ReplicaId to, Index at_least) {
 
 void Replica::install(const storage::SnapshotFile& file) {
   const env::Activity activity(world_.executor, "loading a snapshot");
-  if (mode_.state() == Mode::State::healing) return healing_.on_snapshot(file);
+  if (mode_.is_healing()) return healing_.on_snapshot(file);
   keeper_.abandon();
   end_mastership();
   const auto waits = [this] {
     mode_.begin_replacing(Mode::State::loading);
     transfer_.close();
-    serving_.on_replacing(true);
+    serving_.on_mode();
   };
   loader_.load(file, waits, [this, file](const Result<>& loaded) {
     if (!loaded) return on_fatal(loaded.error());
@@ -406,7 +398,7 @@ void Replica::install(const storage::SnapshotFile& file) {
     log::info("replica", "state replaced by a snapshot of a peer", {{"index", to_string(file.meta.index)}});
     if (transfer_.is_closed()) transfer_.want_from(std::nullopt);
     adopt(file);
-    serving_.on_replacing(false);
+    serving_.on_mode();
   });
 }
 
@@ -430,13 +422,13 @@ void Replica::adopt(const storage::SnapshotFile& file) {
 void Replica::on_healing_begins() {
   end_mastership();
   mode_.begin_replacing(Mode::State::healing);
-  serving_.on_replacing(true);
+  serving_.on_mode();
 }
 
 void Replica::on_healed(const storage::SnapshotFile& file, uint64_t transactions, uint64_t payload_bytes) {
   adopt(file);
   keeper_.on_replayed(transactions, payload_bytes);
-  serving_.on_replacing(false);
+  serving_.on_mode();
 }
 
 void Replica::on_healing_failed(const Error& error) {

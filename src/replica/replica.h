@@ -178,7 +178,6 @@ class Replica final : public ReplicaPort,
   void hear_nobody();
   void finish_turn();
   void tick();
-  void check_mode() const;
   Options with_disk_limits(Options options);
   void mind_progress();
   bool is_fit() const;
@@ -187,6 +186,7 @@ class Replica final : public ReplicaPort,
   void install(const storage::SnapshotFile& file);
   void send_snapshot(ReplicaId to, Index at_least);
   void adopt(const storage::SnapshotFile& file);
+  bool is_newly_elected() const;
   void lead_if_ready();
   void end_mastership();
   env::Progress on_committed_at_witness(const consensus::Entry& entry);

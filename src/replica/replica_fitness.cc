@@ -29,7 +29,7 @@ Options Replica::with_disk_limits(Options options) {
 // commit what it has proposed, and elect the successor.
 void Replica::mind_progress() {
   const bool is_master = role_.role == consensus::Role::master;
-  const bool has_work = driver_.applied() < driver_.committed() || (is_master && mode_.lead() != Mode::Lead::active);
+  const bool has_work = driver_.applied() < driver_.committed() || (is_master && !requests_.leads());
   if (mode_.has_usable_state()) files_.run();
   progress_.sample(mode_.has_usable_state() && has_work, serving_.has_master(), is_fit(),
                    serving_.serves() && !is_catching_up());

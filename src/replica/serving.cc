@@ -21,9 +21,8 @@ void Serving::on_master(bool known) {
   review();
 }
 
-void Serving::on_replacing(bool replacing) {
-  replacing_ = replacing;
-  if (replacing && !serves_) dismiss_remaining_clients();
+void Serving::on_mode() {
+  if (mode_.replaces_state() && !serves_) dismiss_remaining_clients();
   review();
 }
 
@@ -41,14 +40,15 @@ void Serving::dismiss_remaining_clients() {
 
 // It counts from the first sign of life that no master has heard, not from when that was noticed.
 void Serving::review() {
-  if (options_.consensus.witness) return;
+  if (mode_.is_witness()) return;
   const Instant now = clock_.now();
   const Instant before = std::exchange(reviewed_at_, now);
   if (now - before > kPauseMin + options_.consensus.tick) {
     paused_at_ = before;
     resumed_at_ = now;
   }
-  if (replacing_) return change(false, "the state of this replica is being replaced with a snapshot from a peer");
+  if (mode_.replaces_state())
+    return change(false, "the state of this replica is being replaced with a snapshot from a peer");
   if (roster_.left_out()) {
     if (!left_at_) {
       left_at_ = now;

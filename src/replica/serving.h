@@ -11,6 +11,7 @@
 #include "env/clock.h"
 #include "replica/leases/signs.h"
 #include "replica/members/roster.h"
+#include "replica/mode.h"
 #include "replica/options.h"
 #include "replica/requests/requests.h"
 
@@ -19,10 +20,11 @@ namespace conclave::replica {
 class Serving {
  public:
   // `tell` is called with every change, and when a replica that does not serve leaves the cell.
-  Serving(const env::Clock& clock, const Options& options, const Roster& roster, const Signs& signs, Requests& requests,
-          std::function<bool()> is_catching_up, std::function<void(bool serving)> tell)
+  Serving(const env::Clock& clock, const Options& options, const Mode& mode, const Roster& roster, const Signs& signs,
+          Requests& requests, std::function<bool()> is_catching_up, std::function<void(bool serving)> tell)
       : clock_(clock),
         options_(options),
+        mode_(mode),
         roster_(roster),
         signs_(signs),
         requests_(requests),
@@ -34,8 +36,8 @@ class Serving {
   // As ReplicaPort::waiting_for_master.
   std::optional<Duration> waiting_for_master() const;
   void on_master(bool known);
-  // While the state is being replaced nobody is served.
-  void on_replacing(bool replacing);
+  // Call it when the replacement of the state begins or ends. No client is served in between.
+  void on_mode();
   // A replica that has failed serves nobody either.
   void on_withdrawn(bool is_withdrawn);
   bool is_withdrawn() const { return is_withdrawn_; }
@@ -50,6 +52,7 @@ class Serving {
 
   const env::Clock& clock_;
   const Options& options_;
+  const Mode& mode_;
   const Roster& roster_;
   const Signs& signs_;
   Requests& requests_;
@@ -57,7 +60,6 @@ class Serving {
   const std::function<void(bool)> tell_;
   bool serves_ = false;
   bool has_master_ = false;
-  bool replacing_ = false;
   bool is_withdrawn_ = false;
   Instant master_lost_at_{0};           // valid while it serves without one
   std::optional<Instant> left_at_;      // it has left the cell

@@ -25,7 +25,6 @@ constexpr uint64_t kItemBytes = 128;  // an entry or a node, beside its payload
 }  // namespace
 
 void Healing::begin(Cause cause, const std::string& why) {
-  active_ = true;
   cause_ = cause;
   why_ = why;
   began_ = moved_ = next_ask_ = world_.clock.now();
@@ -179,7 +178,6 @@ void Healing::finish() {
   const auto [file, transactions, payload_bytes, quarantines] = *std::exchange(replacing_, std::nullopt);
   held_bytes_ = 0;
   account();
-  active_ = false;
   waits_for_.clear();
   ++heals_;
   transfer_.want_from(std::nullopt);

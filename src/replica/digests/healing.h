@@ -24,6 +24,7 @@
 #include "replica/log/snapshot_transfer.h"
 #include "replica/log/state_loader.h"
 #include "replica/members/roster.h"
+#include "replica/mode.h"
 #include "replica/options.h"
 #include "replica/replica_port.h"
 
@@ -47,11 +48,12 @@ class Healing {
     outvoted,  // the digest is not the majority's; the snapshots on the disk may be as wrong
   };
 
-  Healing(env::World& world, const Options& options, state::Service& service, storage::SnapshotStore& store,
-          const Driver& driver, const Roster& roster, SnapshotKeeper& keeper, SnapshotTransfer& transfer,
-          StateLoader& loader, HealingHandler& handler)
+  Healing(env::World& world, const Options& options, const Mode& mode, state::Service& service,
+          storage::SnapshotStore& store, const Driver& driver, const Roster& roster, SnapshotKeeper& keeper,
+          SnapshotTransfer& transfer, StateLoader& loader, HealingHandler& handler)
       : world_(world),
         options_(options),
+        mode_(mode),
         service_(service),
         store_(store),
         driver_(driver),
@@ -61,7 +63,7 @@ class Healing {
         loader_(loader),
         handler_(handler) {}
 
-  bool active() const { return active_; }
+  bool active() const { return mode_.is_healing(); }
   // The snapshot has come. No entry may be given to hold() until it is loaded and has caught up.
   bool is_replacing() const { return replacing_.has_value(); }
   // REQUIRES: not active; the engine is not being stepped.
@@ -89,6 +91,7 @@ class Healing {
 
   env::World& world_;
   const Options& options_;
+  const Mode& mode_;
   state::Service& service_;
   storage::SnapshotStore& store_;
   const Driver& driver_;
@@ -98,7 +101,6 @@ class Healing {
   StateLoader& loader_;
   HealingHandler& handler_;
 
-  bool active_ = false;
   bool given_up_ = false;
   Cause cause_ = Cause::damaged;
   std::string why_;

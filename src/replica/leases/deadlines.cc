@@ -11,7 +11,7 @@ namespace conclave::replica {
 
 void Deadlines::begin() {
   end();
-  running_ = is_starting_ = true;
+  is_starting_ = true;
   last_delayed_.emplace();
   Budget first(500 * cost::kUpdate);
   if (start_sessions(first)) start_lock_delays(first);
@@ -61,7 +61,7 @@ void Deadlines::start(const state::SessionView& session) {
 }
 
 void Deadlines::end() {
-  running_ = is_starting_ = false;
+  is_starting_ = false;
   last_started_.reset();
   started_early_.clear();
   ending_.clear();
@@ -80,6 +80,15 @@ bool Deadlines::touch(ReplicaId replica, SessionId id) {
 
 void Deadlines::on_request(const state::Request& request) {
   leases_.note_request(request.session, clock_.now());
+}
+
+void Deadlines::on_waiting(const state::Request& request) {
+  constexpr size_t kRenewalBytesMax = 300;
+  const auto* const asked = std::get_if<state::KeysRequest>(&request.body);
+  if (asked == nullptr || asked->encoded.size() > kRenewalBytesMax) return;
+  const auto decoded = keys::decode_request(asked->encoded);
+  if (const auto* const renewal = decoded ? std::get_if<keys::RenewRequest>(&decoded->body) : nullptr)
+    key_leases_.renew(renewal->lease);
 }
 
 void Deadlines::on_transaction(const state::Request& request) {
@@ -131,9 +140,9 @@ std::optional<state::KeysRequest> Deadlines::lease_checkpoints() {
   return state::KeysRequest{encode(keys::Request{keys::Caller::cell(), std::move(due)})};
 }
 
-std::optional<state::KeysRequest> Deadlines::look_at_history() {
+std::optional<state::KeysRequest> Deadlines::look_at_history(bool is_master) {
   const Instant now = clock_.now();
-  if (!history_.note(service_.keyspace(), now) || !running_) return std::nullopt;
+  if (!history_.note(service_.keyspace(), now) || !is_master) return std::nullopt;
   // Puts are refused when the history has half of the limit, whatever `etcd.history_bytes` says (keys::room_in).
   const uint64_t bytes_max = std::min<uint64_t>(options_.evaluator.state_limit(), options_.history.state_bytes_max());
   const keys::Keyspace& keyspace = service_.keyspace();

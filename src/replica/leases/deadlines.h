@@ -10,10 +10,10 @@
 #include "base/ids.h"
 #include "base/time.h"
 #include "env/clock.h"
+#include "replica/leases/expiries.h"
 #include "replica/leases/history_bound.h"
 #include "replica/leases/key_leases.h"
 #include "replica/leases/lock_delays.h"
-#include "replica/leases/session_leases.h"
 #include "replica/options.h"
 #include "state/service/service.h"
 #include "state/txn/request.h"
@@ -33,13 +33,14 @@ class Deadlines {
   // The sessions that had begun to end under an earlier master. Each is given once.
   std::vector<SessionId> take_ending() { return std::exchange(ending_, {}); }
   void end();
-  bool running() const { return running_; }
 
   // A sign of life of the session's client, seen at `replica`. It counts if that replica owns the session and
   // that has not expired; the result says whether it did.
   bool touch(ReplicaId replica, SessionId id);
   // The request is to be carried out, or held, or has been refused: what that says of its session.
   void on_request(const state::Request& request);
+  // The request has to wait for its turn. A keep-alive takes effect all the same, since it has arrived in time.
+  void on_waiting(const state::Request& request);
   // One that was evaluated to a transaction: sessions begin, end and get other time-outs.
   void on_transaction(const state::Request& request);
   void on_lock_lost(const state::LockClaim& lost);
@@ -55,7 +56,7 @@ class Deadlines {
   // Call it regularly, if checkpoints are enabled.
   std::optional<state::KeysRequest> lease_checkpoints();
   // Call it at every tick, master or not. A request to compact the keyspace, if that is due and this is the master.
-  std::optional<state::KeysRequest> look_at_history();
+  std::optional<state::KeysRequest> look_at_history(bool is_master);
 
   size_t sessions() const { return leases_.size(); }
 
@@ -69,7 +70,7 @@ class Deadlines {
   const env::Clock& clock_;
   const Options& options_;
   const state::Service& service_;
-  SessionLeases leases_;
+  Expiries<SessionId> leases_;
   LockDelays lock_delays_;
   std::optional<state::LockClaim> last_delayed_;  // while lock-delays are being restarted: the last one so far
   Discarded discarded_;
@@ -83,7 +84,6 @@ class Deadlines {
   Instant next_reaping_{0};
   std::optional<state::Service::ReapPosition> reaping_;
   size_t reaped_ = 0;  // in that search
-  bool running_ = false;
 };
 
 }  // namespace conclave::replica

@@ -15,7 +15,7 @@ void KeyLeases::begin() {
 void KeyLeases::end() {
   next_.reset();
   skipped_.clear();
-  former_.push_back(std::exchange(leases_, SessionLeases(Duration{0})));
+  former_.push_back(std::exchange(leases_, Expiries<int64_t>(Duration{0})));
 }
 
 bool KeyLeases::catch_up(Budget& budget) {
@@ -30,9 +30,9 @@ bool KeyLeases::catch_up(Budget& budget) {
     budget.spend(cost::kUpdate);
     if (skipped_.contains(lease->first)) continue;
     const int64_t ttl_seconds = lease->second.ttl_seconds;
-    leases_.add(SessionId(lease->first), ttl_seconds * 1000, now);
+    leases_.add(lease->first, ttl_seconds * 1000, now);
     if (const int64_t seconds = seconds_recorded(lease->first, ttl_seconds); seconds < ttl_seconds) {
-      leases_.shorten(SessionId(lease->first), now + Duration::seconds(seconds));
+      leases_.shorten(lease->first, now + Duration::seconds(seconds));
     }
   }
   next_.reset();
@@ -53,31 +53,29 @@ int64_t KeyLeases::seconds_recorded(int64_t lease, int64_t ttl_seconds) const {
 
 void KeyLeases::granted(int64_t lease, int64_t ttl_seconds) {
   if (is_ahead(lease)) skipped_.insert(lease);
-  leases_.add(SessionId(lease), ttl_seconds * 1000, clock_.now());
+  leases_.add(lease, ttl_seconds * 1000, clock_.now());
 }
 
 void KeyLeases::ended(int64_t lease) {
   if (is_ahead(lease)) skipped_.insert(lease);
-  leases_.remove(SessionId(lease));
+  leases_.remove(lease);
 }
 
 // A timer that has not started starts now, because catch_up() might still find the checkpoint that this renewal
 // removes.
 bool KeyLeases::renew(int64_t lease) {
   if (const int64_t ttl_seconds = waiting_ttl(lease); ttl_seconds != 0) granted(lease, ttl_seconds);
-  return leases_.touch(SessionId(lease), clock_.now());
+  return leases_.touch(lease, clock_.now());
 }
 
 int64_t KeyLeases::seconds_left(int64_t lease) const {
   if (const int64_t ttl_seconds = waiting_ttl(lease); ttl_seconds != 0) return seconds_recorded(lease, ttl_seconds);
-  const auto deadline = leases_.deadline(SessionId(lease));
+  const auto deadline = leases_.deadline(lease);
   return deadline ? (*deadline - clock_.now()).ms() / 1000 : -1;
 }
 
 std::vector<int64_t> KeyLeases::expired() {
-  std::vector<int64_t> ids;
-  for (const SessionId lease : leases_.expire(clock_.now())) ids.push_back(lease.value);
-  return ids;
+  return leases_.expire(clock_.now());
 }
 
 std::vector<int64_t> KeyLeases::due_for_checkpoint(Duration interval) {

@@ -9,7 +9,7 @@
 
 #include "absl/container/btree_set.h"
 #include "env/clock.h"
-#include "replica/leases/session_leases.h"
+#include "replica/leases/expiries.h"
 #include "state/keys/lease_clock.h"
 
 namespace conclave::keys {
@@ -47,10 +47,10 @@ class KeyLeases final : public keys::LeaseClock {
 
   const env::Clock& clock_;
   const keys::Keyspace& keyspace_;
-  SessionLeases leases_{Duration{0}};
+  Expiries<int64_t> leases_{Duration{0}};
   std::optional<int64_t> next_;       // the lowest ID that catch_up() has not reached; nothing: it has reached all
   absl::btree_set<int64_t> skipped_;  // IDs from there on that this master has already granted or ended
-  std::vector<SessionLeases> former_;
+  std::vector<Expiries<int64_t>> former_;
   // The ID and the time at which due_for_checkpoint() continues.
   int64_t next_to_check_ = INT64_MIN;
   Instant next_check_{0};

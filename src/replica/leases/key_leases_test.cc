@@ -21,7 +21,7 @@ class KeyLeasesTest : public ProposerTest {
   void pass(int64_t ms) {
     for (; ms > 0; ms -= 100) {
       now = now + Duration::millis(100);
-      proposer.on_tick();
+      tick();
     }
   }
   bool lives() {
@@ -138,7 +138,7 @@ TEST(KeyLeaseTimers, ANewMasterServesLeasesBeforeItHasStartedAllTimers) {
   for (Budget budget(0); !timers.catch_up(budget); ++slices) budget = Budget(100 * cost::kUpdate);
   EXPECT_EQ(slices, 29);
   EXPECT_EQ(expired_within(4900), 100U) << "those that begin() has started";
-  EXPECT_EQ(expired_within(100), SessionLeases::kChecksMax) << "they expire in batches";
+  EXPECT_EQ(expired_within(100), Expiries<int64_t>::kChecksMax) << "they expire in batches";
   EXPECT_EQ(expired_within(1000), 1898U);
 }
 

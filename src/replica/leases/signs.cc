@@ -62,7 +62,7 @@ void Signs::on_read_refused(uint64_t token) {
 
 std::optional<Instant> Signs::unheard_since() const {
   const auto since = unheard_.unheard_since();
-  if (!since || deadlines_.running()) return std::nullopt;
+  if (!since || is_master_()) return std::nullopt;
   return std::max(*since, mastership_changed_at_);
 }
 
@@ -85,7 +85,7 @@ void Signs::take(ReplicaId from, const wire::peer::SignMessage& message) {
 // --- at the master
 
 void Signs::on_message(ReplicaId from, const wire::peer::Touches& touches) {
-  if (!deadlines_.running()) return;
+  if (!is_master_()) return;
   wire::peer::TouchesPartlyHeard partly{.number = touches.number, .ignored = {}};
   for (const SessionId session : touches.sessions) {
     if (!deadlines_.touch(from, session)) partly.ignored.push_back(session);
@@ -100,7 +100,7 @@ void Signs::on_message(ReplicaId from, const wire::peer::Touches& touches) {
 }
 
 void Signs::on_message(ReplicaId from, const wire::peer::Renewals& renewals) {
-  if (!deadlines_.running()) return;
+  if (!is_master_()) return;
   wire::peer::Renewed renewed{.number = renewals.number, .ttl_seconds = {}};
   for (const int64_t lease : renewals.leases) renewed.ttl_seconds.push_back(renew_lease_(lease));
   received_[{from, wire::peer::Renewals::kType}] = std::move(renewed);

@@ -36,13 +36,14 @@ class Signs final : public env::PeerReceiver {
   using Confirmed = std::function<void(uint64_t number, std::span<const SessionId> except)>;
 
   Signs(env::World& world, const Options& options, const state::Service& service, Deadlines& deadlines, Driver& driver,
-        Turns& turns, RenewLease renew_lease, Confirmed on_confirmed)
+        Turns& turns, std::function<bool()> is_master, RenewLease renew_lease, Confirmed on_confirmed)
       : world_(world),
         self_(options.consensus.self),
         service_(service),
         deadlines_(deadlines),
         driver_(driver),
         turns_(turns),
+        is_master_(std::move(is_master)),
         renew_lease_(std::move(renew_lease)),
         on_confirmed_(std::move(on_confirmed)),
         unheard_(world.entropy.u64() >> 1) {}
@@ -92,6 +93,7 @@ class Signs final : public env::PeerReceiver {
   Deadlines& deadlines_;
   Driver& driver_;
   Turns& turns_;
+  const std::function<bool()> is_master_;
   const RenewLease renew_lease_;
   const Confirmed on_confirmed_;
   LifeSigns unheard_;

@@ -5,6 +5,8 @@
 #include <utility>
 #include <variant>
 
+#include "base/assert.h"
+
 namespace conclave::replica {
 
 void Holds::clear() {
@@ -15,36 +17,39 @@ void Holds::clear() {
   ending_parts_.clear();
 }
 
-bool Holds::keep_behind(const state::Request& request, const state::RequestTag& tag, Instant since) {
+TakenRequest&& Holds::waiting(TakenRequest& taken) const {
+  if (taken.waits_since == Instant()) taken.waits_since = clock_.now();
+  return std::move(taken);
+}
+
+bool Holds::keep_behind(TakenRequest& taken) {
   if (endings_.empty() && behind_.empty()) return false;
-  std::deque<TakenRequest>* others = nullptr;
-  if (const auto ending = endings_.find(request.session); ending != endings_.end()) {
-    others = &ending->second.behind;
-  } else if (const auto line = line_of(request, tag)) {
-    const auto behind = behind_.find(*line);
-    if (behind != behind_.end()) others = &behind->second.others;
+  if (const auto ending = endings_.find(taken.get().session); ending != endings_.end()) {
+    ending->second.behind.push_back(waiting(taken));
+    return true;
   }
-  if (others == nullptr) return false;
-  others->push_back(waiting(request, tag, since));
+  const auto line = line_of(taken.get(), taken.tag);
+  const auto behind = line ? behind_.find(*line) : behind_.end();
+  if (behind == behind_.end()) return false;
+  behind->second.others.push_back(waiting(taken));
   return true;
 }
 
-void Holds::hold(const state::Request& request, const state::RequestTag& tag, Instant since) {
-  held_.emplace(++last_ticket_, waiting(request, tag, since));
-  if (const auto line = line_of(request, tag)) behind_.try_emplace(*line, Behind{.first = last_ticket_, .others = {}});
-}
-
-void Holds::hold_until_gone(const state::Request& request, const state::RequestTag& tag, Instant since,
-                            const std::string& node) {
-  hold(request, tag, since);
-  until_gone_[node].push_back(last_ticket_);
+void Holds::hold(TakenRequest&& taken, const std::string& until_gone) {
+  ++last_ticket_;
+  if (const auto line = line_of(taken.get(), taken.tag)) {
+    const bool is_first = behind_.try_emplace(*line, Behind{.first = last_ticket_, .others = {}}).second;
+    CONCLAVE_ASSERT(is_first);
+  }
+  held_.emplace(last_ticket_, waiting(taken));
+  if (!until_gone.empty()) until_gone_[until_gone].push_back(last_ticket_);
 }
 
 std::deque<TakenRequest> Holds::release(uint64_t ticket) {
   auto held = held_.extract(ticket);
   if (held.empty()) return {};
   std::deque<TakenRequest> out;
-  if (const auto line = line_of(held.mapped().request, held.mapped().tag)) {
+  if (const auto line = line_of(held.mapped().get(), held.mapped().tag)) {
     out = std::move(behind_.extract(*line).mapped().others);
   }
   out.push_front(std::move(held.mapped()));
@@ -83,11 +88,11 @@ std::vector<TakenRequest> Holds::leave_behind(SessionId session) {
   TakenRequest& first = held_.at(ticket);
   std::vector<TakenRequest> left;
   const bool first_stays =
-      !is_left_behind(first.request) || std::holds_alternative<state::ReconfigRequest>(first.request.body);
+      !is_left_behind(first.get()) || std::holds_alternative<state::ReconfigRequest>(first.get().body);
   if (!first_stays) left.push_back(std::move(first));
   std::deque<TakenRequest> kept;
   for (TakenRequest& other : others) {
-    if (is_left_behind(other.request)) {
+    if (is_left_behind(other.get())) {
       left.push_back(std::move(other));
     } else {
       kept.push_back(std::move(other));
@@ -111,9 +116,11 @@ void Holds::forget(uint64_t ticket) {
   std::erase_if(until_gone_, [](const auto& node) { return node.second.empty(); });
 }
 
-void Holds::session_ends(const state::Request& close, const state::RequestTag& tag, Zxid part) {
-  endings_.emplace(close.session, Ending{.close = {.tag = tag, .request = close}, .behind = {}});
-  ending_parts_.emplace(part, close.session);
+void Holds::session_ends(TakenRequest&& close, Zxid part) {
+  const SessionId session = close.get().session;
+  const bool is_new = endings_.emplace(session, Ending{.close = std::move(close), .behind = {}}).second;
+  CONCLAVE_ASSERT(is_new);
+  ending_parts_.emplace(part, session);
 }
 
 std::optional<Holds::Ending> Holds::part_applied(Zxid part) {

@@ -1,8 +1,8 @@
-// Requests that the master has taken but may not carry out yet, each with those that must not overtake it. Loop thread
-// only.
+// The part of RequestQueue that keeps requests which may not be carried out yet, each with the requests that must not
+// overtake it. Loop thread only.
 //
-//   M5  A request that the gate or a promise of other changes holds back delays the later requests of its line, in
-//       order, and no others.
+//   M5  A request that the gate or a prepared transaction holds back delays the later requests of its line, in order,
+//       and no others.
 //   M6  While a session ends in several transactions, its requests wait until it has ended.
 //   M7  When a client's return is granted, held requests of its session are dropped and never done: the client was
 //       told that its connection broke, and continues without them. Exceptions are requests that are not left behind
@@ -31,38 +31,35 @@ class Holds {
 
   void clear();
 
-  // Is the request behind one that is held? Then it is kept here too.
-  bool keep_behind(const state::Request& request, const state::RequestTag& tag, Instant since);
+  // Takes the request and returns true, if it has to wait behind one that is held or for the end of its session.
+  bool keep_behind(TakenRequest& taken);
 
-  // `since`, there and below: as in TakenRequest.
-
-  // The ticket of the next one that is held at the gate: it may be released as soon as it has it.
+  // The ticket of the next request that is held.
   uint64_t next_ticket() const { return last_ticket_ + 1; }
-  void hold(const state::Request& request, const state::RequestTag& tag, Instant since);
-  // What was held under the ticket and what came behind it, in order. All of them came before whatever waits elsewhere.
-  std::deque<TakenRequest> release(uint64_t ticket);
-
-  // Held until this node is deleted.
-  void hold_until_gone(const state::Request& request, const state::RequestTag& tag, Instant since,
-                       const std::string& node);
+  // Holds the request until its ticket is released, or until the node `until_gone` is deleted if that is not empty.
+  // REQUIRES: keep_behind() has not taken it.
+  void hold(TakenRequest&& taken, const std::string& until_gone);
   bool any_until_gone() const { return !until_gone_.empty(); }
-  // What waited for the end of nodes that the transaction deletes, each with what came behind it, in order.
+
+  // Each of these three removes and returns held requests, each followed by those that waited behind it.
+  std::deque<TakenRequest> release(uint64_t ticket);
+  // Those that waited for a node which the transaction deletes.
   std::deque<TakenRequest> deleted_by(const state::Transaction& txn);
-  // One that is held so and has waited since `then` or before, first, and what came behind it; empty: there is none.
+  // At most one that has waited for a node since `then` or earlier.
   std::deque<TakenRequest> waited_since(Instant then);
 
-  // The client of the session is back: what it left behind, in order, which is forgotten here.
+  // Removes and returns the requests that M7 drops.
   std::vector<TakenRequest> leave_behind(SessionId session);
 
-  // `close` ended its session in part, by the fact `part`.
-  void session_ends(const state::Request& close, const state::RequestTag& tag, Zxid part);
+  // `close` has ended a part of its session with the transaction `part`.
+  void session_ends(TakenRequest&& close, Zxid part);
   struct Ending {
-    TakenRequest close;  // to be evaluated again: more of the session ends
+    TakenRequest close;  // It is evaluated again to end more of the session.
     std::deque<TakenRequest> behind;
   };
-  // The part that `part` ended, if it did, is applied.
+  // Removes and returns the ending that waited for this transaction to be applied, if there is one.
   std::optional<Ending> part_applied(Zxid part);
-  // The session goes on ending; these still wait for that. False: it has ended, and they are the caller's.
+  // Takes the requests and returns true, if the session is still ending.
   bool wait_on(SessionId session, std::deque<TakenRequest>& behind);
 
   size_t size() const;
@@ -74,9 +71,7 @@ class Holds {
   };
 
   void forget(uint64_t ticket);
-  TakenRequest waiting(const state::Request& request, const state::RequestTag& tag, Instant since) const {
-    return {.tag = tag, .request = request, .waits_since = since == Instant() ? clock_.now() : since};
-  }
+  TakenRequest&& waiting(TakenRequest& taken) const;
 
   const env::Clock& clock_;
   uint64_t last_ticket_ = 0;
@@ -84,7 +79,7 @@ class Holds {
   std::map<std::string, std::vector<uint64_t>, std::less<>> until_gone_;  // tickets, by node
   std::map<Line, Behind> behind_;                                         // of lines with something held
   std::map<SessionId, Ending> endings_;
-  std::map<Zxid, SessionId> ending_parts_;  // under way, one of each
+  std::map<Zxid, SessionId> ending_parts_;  // Each ending session has one unapplied part.
 };
 
 }  // namespace conclave::replica

@@ -40,6 +40,7 @@ class Offers {
     gather();
     waiting_.clear();
     refused_ = false;
+    is_paused_ = false;
     in_flight_ = 0;
     bytes_in_flight_ = 0;
   }
@@ -68,6 +69,10 @@ class Offers {
   bool refused() const { return refused_; }
   void try_again() { refused_ = false; }
 
+  // The owner pauses after a very large fact, because writing and sending that needs a turn of its own.
+  void set_paused(bool is_paused) { is_paused_ = is_paused; }
+  bool is_paused() const { return is_paused_; }
+
   // Whether what is there should wait for what is under way.
   bool gathers() const { return in_flight_ > fresh_ && fresh_ > 0 && bytes_in_flight_ < kGatheredBytesMax; }
   size_t in_flight() const { return in_flight_; }  // evaluated and not yet applied
@@ -89,6 +94,7 @@ class Offers {
   state::BatchWriter batch_;
   std::vector<Blob> waiting_;  // what is to be proposed before that
   bool refused_ = false;
+  bool is_paused_ = false;
   uint64_t lives_ = 0;  // cleared so often: what was offered before does not come back
   size_t in_flight_ = 0;
   size_t bytes_in_flight_ = 0;

@@ -1,7 +1,6 @@
 #include "replica/requests/proposer.h"
 
 #include <algorithm>
-#include <iterator>
 #include <utility>
 
 #include "base/assert.h"
@@ -19,17 +18,7 @@ using wire::peer::ForwardKind;
 namespace {
 constexpr size_t kFactsOfferedAtOnce = 20'000;
 constexpr size_t kShrunkBytesMax = 2 << 20;
-constexpr Duration kDecisionPatience = Duration::seconds(60);  // of who waits for one about promised changes
-
-// A keep-alive that has come in time counts, although it has to wait for its answer.
-void renew_early(const state::Request& request, keys::LeaseClock& clock) {
-  constexpr size_t kRenewalBytesMax = 300;
-  const auto* const asked = std::get_if<state::KeysRequest>(&request.body);
-  if (asked == nullptr || asked->encoded.size() > kRenewalBytesMax) return;
-  const auto decoded = keys::decode_request(asked->encoded);
-  if (const auto* const renewal = decoded ? std::get_if<keys::RenewRequest>(&decoded->body) : nullptr)
-    clock.renew(renewal->lease);
-}
+constexpr Duration kDecisionTimeout = Duration::seconds(60);  // for requests that wait for a prepared transaction
 
 template <class Evaluated>
 int64_t cost_of(const state::Service& service, const Evaluated& evaluated) {
@@ -45,9 +34,8 @@ void Proposer::begin(Epoch epoch, Bytes secret, Bytes record) {
   epoch_ = epoch;
   evaluator_ = std::make_unique<state::Evaluator>(service_, epoch, options_.evaluator);
   deadlines_.begin();
-  own_request(state::EpochStartRequest{std::move(secret), std::move(record)}, SessionId());
+  submit(Priority::immediate, state::EpochStartRequest{std::move(secret), std::move(record)});
   catch_up();
-  close_ending_sessions();
 }
 
 void Proposer::catch_up() {
@@ -58,25 +46,15 @@ void Proposer::catch_up() {
   if (is_catching_up_) ports_.continue_later();
 }
 
-void Proposer::close_ending_sessions() {
-  for (const SessionId session : deadlines_.take_ending()) {
-    CONCLAVE_PROBE("replica.ending-goes-on");
-    own_request_first(state::CloseSessionRequest{.expired = true}, session);
-  }
-}
-
 void Proposer::end() {
   evaluator_.reset();
-  deadlines_.end();
-  streams_.clear();
-  backlog_.clear();
-  unfinished_.reset();
   is_catching_up_ = false;
-  holds_.clear();
+  deadlines_.end();
+  config_.clear();
+  streams_.clear();
+  queue_.clear();
   offers_.clear();
-  offers_wait_for_tick_ = false;
   confirmations_.clear();
-  published_.clear();
 }
 
 void Proposer::take(ReplicaId from, const wire::peer::Forward& forward) {
@@ -99,12 +77,45 @@ void Proposer::handle(TakenRequest&& taken) {
   if (taken.kind == ForwardKind::sync) {
     return confirmations_.add({.tag = taken.tag, .item = {.number = taken.tag.number}, .sync = true});
   }
-  if (backlog_.empty() && has_capacity()) return evaluate(std::move(taken));
-  renew_early(taken.get(), deadlines_.key_leases());
-  backlog_.push_back(std::move(taken));
+  if (queue_.any_ready() || !has_capacity()) deadlines_.on_waiting(taken.get());
+  if (queue_.arrive(taken, Priority::client, !queue_.any_ready() && has_capacity(), is_catching_up_))
+    evaluate(std::move(taken));
 }
 
-void Proposer::decode_slice(TakenRequest&& taken) {
+void Proposer::submit(Priority priority, state::RequestBody body, SessionId session) {
+  CONCLAVE_ASSERT(active());
+  TakenRequest own{.request = {.session = session, .identities = state::super_identities(), .body = std::move(body)}};
+  if (queue_.arrive(own, priority, priority == Priority::master && has_capacity(), is_catching_up_))
+    evaluate(std::move(own));
+}
+
+bool Proposer::has_capacity() const {
+  const bool has_room = !offers_.refused() && !is_epoch_ending() &&
+                        offers_.in_flight() < options_.transactions_in_flight_max &&
+                        offers_.bytes_in_flight() < options_.transaction_bytes_in_flight_max;
+  return !queue_.has_unfinished() && !is_catching_up_ && has_room && ports_.time_left() > 0;
+}
+
+void Proposer::drain_backlog() {
+  if (!active()) return;
+  if (is_catching_up_) catch_up();
+  while (queue_.has_unfinished() && ports_.time_left() > 0) evaluate(queue_.resume(), /*continues=*/true);
+  while (queue_.any_ready() && has_capacity()) evaluate(queue_.pop());
+}
+
+void Proposer::evaluate(TakenRequest&& taken, bool continues) {
+  if (taken.unread != nullptr && !decode_slice(taken)) return;
+  std::function<void()> evaluated = std::exchange(taken.evaluated, nullptr);
+  if (!evaluate_slice(taken, continues)) {
+    CONCLAVE_PROBE("replica.evaluated-in-slices");
+    taken.evaluated = std::move(evaluated);
+    queue_.suspend(std::move(taken));
+    return ports_.continue_later();
+  }
+  if (evaluated) evaluated();
+}
+
+bool Proposer::decode_slice(TakenRequest& taken) {
   const int64_t granted = std::max<int64_t>(ports_.time_left(), 1);
   Budget budget(granted);
   const auto is_decoded = taken.unread->read_into(std::get<state::MultiRequest>(taken.request.body), budget);
@@ -112,29 +123,22 @@ void Proposer::decode_slice(TakenRequest&& taken) {
   if (!is_decoded) {
     log::warning("replica", "refused a malformed request forwarded by a peer",
                  {{"reason", is_decoded.error().message}});
-    return refuse(taken.request, taken.tag,
-                  {.outcome = {.code = state::Code::bad_arguments, .ops = {}}, .after = evaluator_->last_proposed()});
+    refuse(taken, state::Code::bad_arguments);
+    return false;
   }
-  if (*is_decoded) return taken.unread.reset(), evaluate(std::move(taken));
-  backlog_.push_front(std::move(taken));  // Held requests that are released meanwhile must still go before it (M5).
+  if (*is_decoded) {
+    taken.unread.reset();
+    return true;
+  }
+  queue_.put_back(std::move(taken));  // Held requests that are released meanwhile must still go before it (M5).
   ports_.continue_later();
+  return false;
 }
 
-void Proposer::evaluate(TakenRequest&& taken, bool continues) {
-  if (taken.unread != nullptr) return decode_slice(std::move(taken));
-  if (!evaluate_slice(taken.get(), taken.tag, taken.waits_since, continues)) {
-    CONCLAVE_PROBE("replica.evaluated-in-slices");
-    unfinished_ = std::move(taken);  // The evaluator points to its operations, which a move leaves in place.
-    return ports_.continue_later();
-  }
-  auto* const multi = std::get_if<state::MultiRequest>(&taken.request.body);
-  if (continues && multi != nullptr) service_.discarded().take(multi->ops);
-  if (taken.evaluated) taken.evaluated();
-}
-
-bool Proposer::evaluate_slice(const state::Request& request, const state::RequestTag& tag, Instant since,
-                              bool continues) {
-  if (holds_.keep_behind(request, tag, since)) return true;
+bool Proposer::evaluate_slice(TakenRequest& taken, bool continues) {
+  CONCLAVE_ASSERT(active() && taken.arrival != 0 && taken.unread == nullptr);
+  if (queue_.keep_behind(taken)) return true;
+  const state::Request& request = taken.get();
   const int64_t granted = std::max<int64_t>(ports_.time_left(), 1);
   Budget budget(granted);
   const bool is_multi = std::holds_alternative<state::MultiRequest>(request.body) ||
@@ -143,9 +147,9 @@ bool Proposer::evaluate_slice(const state::Request& request, const state::Reques
   std::optional<state::Request> with_members;  // the transaction points into it
   Bytes encoded;
   auto evaluated = std::holds_alternative<state::ReconfigRequest>(request.body)
-                       ? evaluate_reconfig(request, tag, &with_members)
+                       ? evaluate_reconfig(taken, &with_members)
                        : evaluator_->evaluate(request, {.time_ms = clock_.wall_ms(),
-                                                        .origin = tag,
+                                                        .origin = taken.tag,
                                                         .admission = this,
                                                         .lease_clock = &deadlines_.key_leases(),
                                                         .budget = &budget,
@@ -153,35 +157,32 @@ bool Proposer::evaluate_slice(const state::Request& request, const state::Reques
                                                         .encoded = &encoded});
   ports_.spend(granted - budget.left() + (is_multi ? int64_t{cost::kStep} : cost_of(service_, evaluated)));
   if (const auto* const held = std::get_if<state::NotAdmitted>(&evaluated)) {
-    if (!held->is_unfinished) hold(request, tag, since, *held);
+    if (!held->is_unfinished) hold(std::move(taken), *held);
     return !held->is_unfinished;
   }
   note_return(request, evaluated);
   if (auto* const txn = std::get_if<state::Transaction>(&evaluated)) {
-    offer(request, tag, *txn, std::move(encoded));
+    offer(taken, *txn, std::move(encoded));
     if (continues) service_.discarded().take(txn->facts);
   } else {
-    refuse(request, tag, std::get<state::Refusal>(evaluated));
+    refuse(taken, std::get<state::Refusal>(evaluated));
   }
+  auto* const multi = std::get_if<state::MultiRequest>(&taken.request.body);
+  if (continues && multi != nullptr) service_.discarded().take(multi->ops);
   return true;
 }
 
-void Proposer::hold(const state::Request& request, const state::RequestTag& tag, Instant since,
-                    const state::NotAdmitted& why) {
+void Proposer::hold(TakenRequest&& taken, const state::NotAdmitted& why) {
   CONCLAVE_PROBE("replica.change-held");
-  deadlines_.on_request(request);
-  if (why.until_gone.empty()) return holds_.hold(request, tag, since);
-  if (since != Instant() && clock_.now() - since >= kDecisionPatience) return refuse_late(request, tag);
-  holds_.hold_until_gone(request, tag, since, why.until_gone);
+  deadlines_.on_request(taken.get());
+  const bool is_late = taken.waits_since != Instant() && clock_.now() - taken.waits_since >= kDecisionTimeout;
+  if (is_late && !why.until_gone.empty()) return refuse_late(taken);
+  queue_.hold(std::move(taken), why.until_gone);
 }
 
-void Proposer::offer(const state::Request& request, const state::RequestTag& tag, const state::Transaction& txn,
-                     Bytes encoded) {
-  deadlines_.on_transaction(request);
-  if (std::holds_alternative<state::CloseSessionRequest>(request.body) && txn.multi) {
-    CONCLAVE_PROBE("replica.session-ends-in-parts");
-    holds_.session_ends(request, tag, txn.zxid);
-  }
+void Proposer::offer(TakenRequest& taken, const state::Transaction& txn, Bytes encoded) {
+  CONCLAVE_ASSERT(txn.zxid == last_proposed());
+  deadlines_.on_transaction(taken.get());
   const size_t per_entry_max = service_.data_format() >= DataFormat::v3 ? options_.transactions_per_entry_max : 1;
   if (encoded.empty()) {
     ports_.spend(static_cast<int64_t>(offers_.add(txn, per_entry_max)));  // about a nanosecond for each byte
@@ -189,13 +190,12 @@ void Proposer::offer(const state::Request& request, const state::RequestTag& tag
     if (encoded.size() < kShrunkBytesMax) encoded.shrink_to_fit();  // Only the size of an entry is accounted for.
     offers_.add_encoded(std::move(encoded));
   }
-  // Writing and sending so much needs a turn of its own.
-  if (txn.facts.size() > kFactsOfferedAtOnce) offers_wait_for_tick_ = true;
-  if (!holds_.any_until_gone()) return;
-  // They go before the backlog, where somebody else may ask to be promised what they wait for.
-  std::deque<TakenRequest> waited = holds_.deleted_by(txn);
-  for (; !waited.empty() && !unfinished_; waited.pop_front()) evaluate(std::move(waited.front()));
-  handle_first(std::move(waited));
+  if (txn.facts.size() > kFactsOfferedAtOnce) offers_.set_paused(true);
+  if (std::holds_alternative<state::CloseSessionRequest>(taken.get().body) && txn.multi) {
+    CONCLAVE_PROBE("replica.session-ends-in-parts");
+    queue_.hold_session({.tag = taken.tag, .request = taken.get(), .arrival = taken.arrival}, txn.zxid);
+  }
+  queue_.on_proposed(txn, [this](TakenRequest&& waited) { evaluate(std::move(waited)); });
 }
 
 // Those who asked are told before the client is let in, or with what takes its session elsewhere.
@@ -203,30 +203,39 @@ void Proposer::note_return(const state::Request& request, const Evaluated& evalu
   const auto* const refusal = std::get_if<state::Refusal>(&evaluated);
   const SessionId session = back_in(request, refusal == nullptr ? state::Code::ok : refusal->outcome.code);
   if (session == SessionId() || CONCLAVE_PLANT(left_behind_and_done)) return;
-  for (const TakenRequest& left : holds_.leave_behind(session)) {
+  for (const TakenRequest& left : queue_.leave_behind(session)) {
     CONCLAVE_PROBE("replica.left-behind");
-    refuse(left.request, left.tag,
-           {.outcome = {.code = state::Code::connection_loss, .ops = {}}, .after = evaluator_->last_proposed()});
+    refuse(left, state::Code::connection_loss);
   }
 }
 
-void Proposer::refuse(const state::Request& request, const state::RequestTag& tag, const state::Refusal& refusal) {
-  if (tag.number == 0) return;
-  if (refusal.outcome.code != state::Code::session_moved) deadlines_.on_request(request);
-  Confirmations::Answer refused{.tag = tag, .item = {.number = tag.number, .after_zxid = refusal.after}};
+void Proposer::refuse(const TakenRequest& taken, const state::Refusal& refusal) {
+  if (taken.tag.number == 0) return;
+  if (refusal.outcome.code != state::Code::session_moved) deadlines_.on_request(taken.get());
+  Confirmations::Answer refused{.tag = taken.tag, .item = {.number = taken.tag.number, .after_zxid = refusal.after}};
   encode(refusal.outcome, &refused.item.outcome);
   if (CONCLAVE_PLANT(refusal_not_confirmed)) return answer(std::move(refused));
   confirmations_.add(std::move(refused));
 }
 
-Proposer::Evaluated Proposer::evaluate_reconfig(const state::Request& request, const state::RequestTag& tag,
+void Proposer::refuse(const TakenRequest& taken, state::Code code) {
+  refuse(taken, {.outcome = {.code = code, .ops = {}}, .after = last_proposed()});
+}
+
+// The decision may never come, and a forwarder keeps all later requests until this one has an outcome.
+void Proposer::refuse_late(const TakenRequest& taken) {
+  CONCLAVE_PROBE("replica.decision-not-waited-for");
+  refuse(taken, state::Code::request_timeout);
+}
+
+Proposer::Evaluated Proposer::evaluate_reconfig(const TakenRequest& taken,
                                                 std::optional<state::Request>* with_members) {
   class WhenDone final : public state::Admission {
    public:
     WhenDone(Proposer& proposer, const state::ReconfigRequest& wanted, const state::RequestTag& origin)
         : proposer_(proposer), wanted_(wanted), tag_(origin) {}
     bool admits(const state::Transaction& txn) override {
-      verdict = proposer_.ports_.reconfigured(wanted_, tag_, proposer_.holds_.next_ticket());
+      verdict = proposer_.ports_.reconfigured(wanted_, tag_, proposer_.queue_.next_ticket());
       return verdict.value_or(false) && proposer_.admits(txn);
     }
     std::expected<bool, state::Code> verdict = false;
@@ -236,13 +245,15 @@ Proposer::Evaluated Proposer::evaluate_reconfig(const state::Request& request, c
     const state::ReconfigRequest& wanted_;
     const state::RequestTag& tag_;
   };
+  const state::Request& request = taken.get();
+  const state::RequestTag& tag = taken.tag;
   WhenDone admission(*this, std::get<state::ReconfigRequest>(request.body), tag);
   const state::Request& filled = with_members->emplace(request);
   std::string& config = std::get<state::ReconfigRequest>((*with_members)->body).config;
-  config = members_to_show();
+  config = config_.text_after(last_proposed());
   auto evaluated = evaluator_->evaluate(filled, {.time_ms = clock_.wall_ms(), .origin = tag, .admission = &admission});
   if (admission.verdict) {
-    if (std::holds_alternative<state::Transaction>(evaluated)) published_ = config;
+    if (std::holds_alternative<state::Transaction>(evaluated)) config_.on_proposed(config);
     return evaluated;
   }
   const state::Code code = admission.verdict.error();
@@ -250,16 +261,8 @@ Proposer::Evaluated Proposer::evaluate_reconfig(const state::Request& request, c
 }
 
 void Proposer::release(uint64_t ticket, std::function<void()> evaluated) {
-  std::deque<TakenRequest> released = holds_.release(ticket);
-  if (released.empty()) return evaluated();
-  released.front().evaluated = std::move(evaluated);
-  handle_first(std::move(released));
+  if (!queue_.release(ticket, evaluated)) return evaluated();
   drain_backlog();
-}
-
-// They came before anything in the backlog, where more of their line may be.
-void Proposer::handle_first(std::deque<TakenRequest> earlier) {
-  backlog_.insert(backlog_.begin(), std::make_move_iterator(earlier.begin()), std::make_move_iterator(earlier.end()));
 }
 
 void Proposer::answer(Confirmations::Answer answer) {
@@ -274,38 +277,14 @@ void Proposer::on_applied(const state::Applied& applied, size_t payload_bytes) {
   for (const state::LockClaim& lost : applied.lost_locks) deadlines_.on_lock_lost(lost);
   offers_.applied(payload_bytes);
   if (applied.origin.number != 0) streams_.applied(applied.origin);
-  go_on_ending(applied.zxid);
-  if (!backlog_.empty()) drain_backlog();
-}
-
-void Proposer::go_on_ending(Zxid zxid) {
-  auto ending = holds_.part_applied(zxid);
-  if (!ending) return;
-  evaluate({.tag = ending->close.tag, .request = ending->close.request});
-  if (!holds_.wait_on(ending->close.request.session, ending->behind)) handle_first(std::move(ending->behind));
-}
-
-void Proposer::drain_backlog() {
-  if (!active()) return;
-  if (is_catching_up_) catch_up();
-  while (unfinished_ && ports_.time_left() > 0) evaluate(*std::exchange(unfinished_, std::nullopt), /*continues=*/true);
-  while (!backlog_.empty() && has_capacity()) {
-    TakenRequest first = std::move(backlog_.front());
-    backlog_.pop_front();
-    evaluate(std::move(first));
-  }
-}
-
-bool Proposer::has_room() const {
-  return !offers_.refused() && !evaluator_->epoch_nearly_exhausted() &&
-         offers_.in_flight() < options_.transactions_in_flight_max &&
-         offers_.bytes_in_flight() < options_.transaction_bytes_in_flight_max;
+  queue_.on_applied(applied.zxid, [this](TakenRequest&& close) { evaluate(std::move(close)); });
+  if (queue_.any_ready()) drain_backlog();
 }
 
 void Proposer::flush() {
   if (!active()) return;
   if (const auto token = confirmations_.begin_barrier()) ports_.ask_read_barrier(*token);
-  if (offers_wait_for_tick_) return;
+  if (offers_.is_paused()) return;
   offers_.gather();
   while (offers_.any_to_offer() && confirmations_.refusals() == 0) {
     // As much as an idle engine takes at once.
@@ -328,11 +307,10 @@ void Proposer::on_read_granted(uint64_t token, Index index) {
 }
 
 void Proposer::on_tick() {
-  offers_wait_for_tick_ = false;
-  std::optional<state::KeysRequest> compaction = deadlines_.look_at_history();
   if (!active()) return;
+  offers_.set_paused(false);
   offers_.try_again();
-  if (evaluator_->epoch_nearly_exhausted()) {
+  if (is_epoch_ending()) {
     // What is under way would be lost with the epoch, and an expired session have its whole timeout once more.
     if (offers_.in_flight() > 0) return flush();
     CONCLAVE_PROBE("replica.epoch-used-up");
@@ -340,110 +318,23 @@ void Proposer::on_tick() {
               {{"epoch", to_string(epoch_)}});
     return ports_.take_next_ballot();
   }
-  close_ending_sessions();
-  if (!is_catching_up_) {  // Until then, clients cannot resume their sessions.
-    for (const SessionId session : deadlines_.expired_sessions()) expire(session);
-  }
-  for (state::LockClaim& lost : deadlines_.past_lock_delays()) {
-    log::info("replica", "the lock-delay has ended: the lock of an expired session is being released",
-              {{"path", lost.path}, {"session", to_string(lost.holder.session)}});
-    own_request(state::EndLockDelayRequest{std::move(lost.path), lost.holder.session, lost.holder.handle}, SessionId());
-  }
-  end_key_leases();
-  if (has_capacity() && ports_.may_checkpoint_leases()) {
-    if (auto checkpoints = deadlines_.lease_checkpoints()) own_request(*std::move(checkpoints), SessionId());
-  }
-  if (compaction) own_request(*std::move(compaction), SessionId());
-  refuse_who_waited_long();
+  // Requests behind these that have waited as long for the same decision are refused in hold().
+  while (const auto overdue = queue_.pop_overdue(clock_.now() - kDecisionTimeout)) refuse_late(*overdue);
   const int64_t granted = std::max<int64_t>(ports_.time_left() / 3, 1);
   Budget budget(granted);
-  for (std::string& path : deadlines_.nodes_to_reap(budget))
-    own_request(state::ReapRequest{std::move(path)}, SessionId());
   evaluator_->tidy(budget);
   ports_.spend(granted - budget.left());
   drain_backlog();
   flush();
 }
 
-// Nobody may ever decide, and whoever forwarded a request keeps all that came behind it until it has an outcome.
-void Proposer::refuse_late(const state::Request& request, const state::RequestTag& tag) {
-  CONCLAVE_PROBE("replica.decision-not-waited-for");
-  refuse(request, tag,
-         {.outcome = {.code = state::Code::request_timeout, .ops = {}}, .after = evaluator_->last_proposed()});
-}
-
-// Those behind them that have waited as long and need the same are refused when it is their turn, at once.
-void Proposer::refuse_who_waited_long() {
-  const Instant then = clock_.now() - kDecisionPatience;
-  while (holds_.any_until_gone()) {
-    std::deque<TakenRequest> waited = holds_.waited_since(then);
-    if (waited.empty()) return;
-    refuse_late(waited.front().request, waited.front().tag);
-    waited.pop_front();
-    handle_first(std::move(waited));
-  }
-}
-
-// Their ends go before all else. If more were added while some still wait, clients would never get a turn.
-void Proposer::end_key_leases() {
-  const bool are_waiting = !backlog_.empty() && backlog_.front().tag.number == 0 &&
-                           std::holds_alternative<state::KeysRequest>(backlog_.front().request.body);
-  if (are_waiting) return;
-  for (state::KeysRequest& end : deadlines_.ends_of_key_leases()) {
-    CONCLAVE_PROBE("replica.key-lease-expired");
-    own_request_first(std::move(end), SessionId());
-  }
-}
-
-void Proposer::expire(SessionId session) {
-  CONCLAVE_PROBE("replica.session-expired");
-  log::info("replica", "session expired", {{"session", to_string(session)}});
-  own_request_first(state::CloseSessionRequest{.expired = true}, session);
-}
-
-// Many sessions or leases may end at once, and own much; before all else, so that no client comes back meanwhile.
-void Proposer::own_request_first(state::RequestBody body, SessionId session) {
-  if (has_capacity()) return own_request(std::move(body), session);
-  backlog_.push_front(
-      {.request = {.session = session, .identities = state::super_identities(), .body = std::move(body)}});
-}
-
-void Proposer::own_request(state::RequestBody body, SessionId session) {
-  state::Request request{.session = session, .identities = state::super_identities(), .body = std::move(body)};
-  // These are frequent, and each would make an unfinished multi start over.
-  if (is_occupied() && (std::holds_alternative<state::KeysRequest>(request.body) ||
-                        std::holds_alternative<state::ReapRequest>(request.body) ||
-                        std::holds_alternative<state::EndLockDelayRequest>(request.body))) {
-    return backlog_.push_front({.request = std::move(request)});
-  }
-  evaluate({.request = std::move(request)});
-}
-
-std::string Proposer::members_to_show() const {
-  const auto current = service_.get("/zookeeper/config", state::super_identities());
-  const BytesView shown = !published_.empty() ? BytesView(published_)
-                          : current           ? BytesView(current->data)
-                                              : BytesView();
-  const Zxid last = evaluator_->last_proposed();
-  return ports_.member_config(shown, Zxid(last.epoch(), last.counter() + 1));
-}
-
-void Proposer::publish_members() {
-  const std::string text = members_to_show();
-  if (text.empty() || text == published_) return;
-  published_ = text;
-  const auto current = service_.get("/zookeeper/config", state::super_identities());
-  if (current && current->data == text) return;
-  own_request(state::SetDataRequest{.path = "/zookeeper/config", .data = text}, SessionId());
-}
-
 ProposerFigures Proposer::figures() const {
   return {.in_flight = offers_.in_flight(),
-          .backlog = backlog_.size() + (unfinished_ ? 1 : 0),
+          .backlog = queue_.backlog(),
           .sessions = deadlines_.sessions(),
           .unconfirmed = confirmations_.size(),
           .unanswered = streams_.unanswered(),
-          .held = holds_.size(),
+          .held = queue_.held(),
           .answers_kept = streams_.answers_kept()};
 }
 

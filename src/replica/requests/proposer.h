@@ -1,58 +1,29 @@
-// The master's part of a replica: takes requests in order from every replica, evaluates them against the speculative
-// view, proposes the facts, and answers requests that need none. One mastership at a time: begin .. end. Loop thread
-// only.
+// The master's part of a replica. It takes the next request from its queue, evaluates it against the speculative view,
+// and offers the resulting fact to the engine, or answers the request if it needs no fact. It serves one mastership at
+// a time, from begin() to end(). Loop thread only.
 //
-// Its parts have these invariants: Streams M1, Offers M2, Confirmations M4, Holds M5 to M7.
+// Its parts have these invariants: Streams M1, Offers M2, Confirmations M4, Holds M5 to M7, RequestQueue M8.
 //
 //   M3  The first fact of a mastership is the EpochStart of its epoch.
 #pragma once
 
-#include <deque>
-#include <expected>
 #include <functional>
 #include <memory>
 #include <optional>
-#include <string>
 #include <variant>
-#include <vector>
 
 #include "env/clock.h"
 #include "replica/leases/deadlines.h"
 #include "replica/options.h"
+#include "replica/requests/config_node.h"
 #include "replica/requests/confirmations.h"
-#include "replica/requests/holds.h"
+#include "replica/requests/master_ports.h"
 #include "replica/requests/offers.h"
+#include "replica/requests/request_queue.h"
 #include "replica/requests/streams.h"
 #include "state/service/evaluate/evaluator.h"
 
 namespace conclave::replica {
-
-// What the proposer asks of the rest of the replica.
-class ProposerPorts {
- public:
-  virtual ~ProposerPorts() = default;
-  // False: the engine did not take them.
-  virtual bool propose(std::vector<Blob> facts) = 0;
-  virtual void ask_read_barrier(uint64_t token) = 0;
-  // The zxids of this epoch are nearly used up: end this mastership and begin the next one at once.
-  virtual void take_next_ballot() = 0;
-  // Checkpoints of leases are enabled, and the cell is finalized.
-  virtual bool may_checkpoint_leases() const = 0;
-  // To the origin's forwarder, which may be our own.
-  virtual void answer(ReplicaId origin, wire::peer::Answers answers) = 0;
-  // Does the cell have the members that `request` wants? False: it waits until Proposer::release(ticket). Or why not.
-  virtual std::expected<bool, state::Code> reconfigured(const state::ReconfigRequest& request,
-                                                        const state::RequestTag& tag, uint64_t ticket) = 0;
-  // What /zookeeper/config is to say of the members in force instead of `shown`, in transaction `at`; empty: nothing.
-  virtual std::string member_config(std::string_view shown, Zxid at) const = 0;
-  // May this be proposed now? False: hold it until Proposer::release(ticket).
-  virtual bool admit(const state::Transaction& txn, uint64_t ticket) = 0;
-  // How much evaluating this turn still allows, in nanoseconds. If that is nothing, Proposer::drain_backlog() is due.
-  virtual int64_t time_left() { return INT64_MAX; }
-  virtual void spend(int64_t /*nanoseconds*/) {}
-  // A request is unfinished, so Proposer::drain_backlog() is due even if there is time left.
-  virtual void continue_later() {}
-};
 
 struct ProposerFigures {
   size_t in_flight = 0;  // transactions evaluated and not yet applied
@@ -67,8 +38,8 @@ struct ProposerFigures {
 class Proposer final : private state::Admission {
  public:
   Proposer(const env::Clock& clock, const Options& options, const state::Service& service, Deadlines& deadlines,
-           ProposerPorts& ports)
-      : clock_(clock), options_(options), service_(service), deadlines_(deadlines), ports_(ports) {}
+           ConfigNode& config, MasterPorts& ports)
+      : clock_(clock), options_(options), service_(service), deadlines_(deadlines), config_(config), ports_(ports) {}
 
   // A mastership begins on top of everything applied; `secret` becomes the cell's if it has none, and `record` its
   // record if that is not empty. REQUIRES: every earlier choice is applied (E4).
@@ -77,19 +48,23 @@ class Proposer final : private state::Admission {
   bool active() const { return evaluator_ != nullptr; }
   // Requests wait while a new master reads the transactions that earlier ones have prepared.
   bool is_catching_up() const { return is_catching_up_; }
+  // The epoch of this mastership, or of the last one.
   Epoch epoch() const { return epoch_; }
+
+  // REQUIRES of these three: active().
+  bool is_epoch_ending() const { return evaluator_->epoch_nearly_exhausted(); }
+  Zxid last_proposed() const { return evaluator_->last_proposed(); }
+  // Whether the evaluation of another request can begin in this turn.
+  bool has_capacity() const;
 
   // Requests of another replica. Ignored when they are not for this mastership.
   void take(ReplicaId from, const wire::peer::Forward& forward);
   // A request of our own clients, already decoded. REQUIRES: active().
   void take_own(wire::peer::ForwardKind kind, const state::RequestTag& tag,
                 std::shared_ptr<const state::Request> request);
-
-  // Writes /zookeeper/config if it does not say what it should. REQUIRES: active().
-  void publish_members();
-
-  // Proposes a change of the cell record that no client has requested. REQUIRES: active().
-  void change_cell(state::CellRequest request) { own_request_first(std::move(request), SessionId()); }
+  // A request of the master itself. REQUIRES: active().
+  void submit(Priority priority, state::RequestBody body, SessionId session = SessionId());
+  const RequestQueue& queue() const { return queue_; }
 
   // As state::Evaluator::renew_settled_lease. REQUIRES: active().
   int64_t renew_settled_lease(int64_t lease) { return evaluator_->renew_settled_lease(lease, deadlines_.key_leases()); }
@@ -110,7 +85,7 @@ class Proposer final : private state::Admission {
   bool gathers() const { return offers_.gathers() && !confirmations_.any_gathered(); }
   // Proposes what was evaluated, in one batch, and asks for the barrier of what needs no fact.
   void flush();
-  // Makes facts of what is due, offers a refused batch again. Call it every few tens of milliseconds.
+  // Offers a refused batch again, and refuses requests that have timed out. Call it every few tens of milliseconds.
   void on_tick();
 
   size_t bytes_in_flight() const { return offers_.bytes_in_flight(); }
@@ -121,53 +96,39 @@ class Proposer final : private state::Admission {
 
   void catch_up();
   void handle(TakenRequest&& taken);
+  // `continues`: as in state::EvaluateContext.
   void evaluate(TakenRequest&& taken, bool continues = false);
-  void decode_slice(TakenRequest&& taken);
-  // Returns false if the request is unfinished. `since`: as in TakenRequest.
-  bool evaluate_slice(const state::Request& request, const state::RequestTag& tag, Instant since, bool continues);
-  void hold(const state::Request& request, const state::RequestTag& tag, Instant since, const state::NotAdmitted& why);
-  void offer(const state::Request& request, const state::RequestTag& tag, const state::Transaction& txn, Bytes encoded);
-  void refuse(const state::Request& request, const state::RequestTag& tag, const state::Refusal& refusal);
-  // A request was evaluated: if it was the return of a client, that is granted from here on (M7).
-  void note_return(const state::Request& request, const Evaluated& evaluated);
+  // Returns true when the operations of a forwarded multi are decoded. Otherwise it has taken the request.
+  bool decode_slice(TakenRequest& taken);
+  // Returns false if the request is unfinished. Otherwise it may have taken the request.
+  bool evaluate_slice(TakenRequest& taken, bool continues);
   // The request is evaluated as the writing of the node that shows the members: who may write it may change them.
   // `*with_members`: the request as it is evaluated.
-  Evaluated evaluate_reconfig(const state::Request& request, const state::RequestTag& tag,
-                              std::optional<state::Request>* with_members);
-  // More of the session whose part `zxid` closed, if it is one.
-  void go_on_ending(Zxid zxid);
-  bool admits(const state::Transaction& txn) override { return ports_.admit(txn, holds_.next_ticket()); }
+  Evaluated evaluate_reconfig(const TakenRequest& taken, std::optional<state::Request>* with_members);
+  bool admits(const state::Transaction& txn) override { return ports_.admit(txn, queue_.next_ticket()); }
+  void hold(TakenRequest&& taken, const state::NotAdmitted& why);
+  void offer(TakenRequest& taken, const state::Transaction& txn, Bytes encoded);
+  void refuse(const TakenRequest& taken, const state::Refusal& refusal);
+  void refuse(const TakenRequest& taken, state::Code code);
+  void refuse_late(const TakenRequest& taken);
+  // A request was evaluated: if it was the return of a client, that is granted from here on (M7).
+  void note_return(const state::Request& request, const Evaluated& evaluated);
   void answer(Confirmations::Answer answer);
-  void handle_first(std::deque<TakenRequest> earlier);
-  bool has_room() const;
-  bool is_occupied() const { return unfinished_ || is_catching_up_; }
-  bool has_capacity() const { return !is_occupied() && has_room() && ports_.time_left() > 0; }
-  void close_ending_sessions();
-  void refuse_late(const state::Request& request, const state::RequestTag& tag);
-  void refuse_who_waited_long();
-  void end_key_leases();
-  void expire(SessionId session);
-  void own_request_first(state::RequestBody body, SessionId session);
-  void own_request(state::RequestBody body, SessionId session);
-  std::string members_to_show() const;
 
   const env::Clock& clock_;
   const Options& options_;
   const state::Service& service_;
   Deadlines& deadlines_;
-  ProposerPorts& ports_;
+  ConfigNode& config_;
+  MasterPorts& ports_;
 
   Epoch epoch_;
   std::unique_ptr<state::Evaluator> evaluator_;
-  Streams streams_;
-  std::deque<TakenRequest> backlog_;        // waiting for room in flight
-  std::optional<TakenRequest> unfinished_;  // its evaluation continues, and the backlog waits for it
   bool is_catching_up_ = false;
-  bool offers_wait_for_tick_ = false;
-  Holds holds_{clock_};
+  Streams streams_;
+  RequestQueue queue_{clock_};
   Offers offers_;
   Confirmations confirmations_;
-  std::string published_;  // of the configuration, by this mastership
 };
 
 }  // namespace conclave::replica

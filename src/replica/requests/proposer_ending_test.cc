@@ -26,7 +26,7 @@ class EndingTest : public ProposerTest {
   void pass(int hundred_ms) {
     for (int i = 0; i < hundred_ms; ++i) {
       now = now + Duration::millis(100);
-      proposer.on_tick();
+      tick();
       settle();
     }
   }
@@ -64,7 +64,7 @@ TEST_F(EndingTest, ItsClientIsToldOnlyWhenItHasEnded) {
   open_with_nodes();
   for (int i = 0; i < 12 && proposer.figures().in_flight == 0; ++i) {
     now = now + Duration::millis(400);
-    proposer.on_tick();
+    tick();
   }
   proposer.take(kPeer, from_peer(10, {resume_session(kOwner)}));
   proposer.flush();

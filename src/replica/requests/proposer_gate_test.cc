@@ -134,7 +134,7 @@ TEST_F(ProposerGateTest, M5_TheEndOfAnExpiredSessionDoesNotWaitBehindWhatItAsked
   proposer.take(kPeer, from_peer(5, {of_session(7, set("/a", "last")), of_session(7, set("/b", "behind it"))}));
   for (int i = 0; i < 20; ++i) {
     now = now + Duration::millis(100);
-    proposer.on_tick();
+    tick();
   }
   settle();
   EXPECT_FALSE(service.session(SessionId(7)));

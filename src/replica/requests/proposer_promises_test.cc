@@ -65,7 +65,7 @@ TEST_F(ProposerPromisesTest, M7_WhatWaitsForADecisionIsGivenUpWhenItsClientIsBac
   ask({of_session(8, set_data("/a", "8")), of_local_session(1, set_data("/a", "1")), resume_session(SessionId(8))});
   EXPECT_EQ(proposer.figures().held, 1u);
   now = now + Duration::seconds(61);
-  proposer.on_tick();  // the other one has waited for long enough
+  tick();  // the other one has waited for long enough
   settle();
   EXPECT_EQ(proposer.figures().held, 0u);
   ask({of_session(7, decide(false))});
@@ -103,11 +103,11 @@ TEST_F(ProposerPromisesTest, NobodyWaitsForLongerThanAMinute) {
   ask({of_local_session(1, set_data("/a", "1")), of_local_session(1, set_data("/b", "behind"))});
   const size_t before = answers.size();
   now = now + Duration::seconds(59);
-  proposer.on_tick();
+  tick();
   settle();
   EXPECT_EQ(answers.size(), before);
   now = now + Duration::seconds(2);
-  proposer.on_tick();
+  tick();
   settle();
   ASSERT_EQ(answers.size(), before + 1);
   EXPECT_EQ(code(before), Code::request_timeout);
@@ -126,7 +126,7 @@ TEST_F(ProposerPromisesTest, TheMinuteIsThatOfAllItsWaits) {
   EXPECT_EQ(proposer.figures().held, 3u) << "for the second promise";
   const size_t before = answers.size();
   now = now + Duration::seconds(21);
-  proposer.on_tick();
+  tick();
   settle();
   ASSERT_EQ(answers.size(), before + 2);
   EXPECT_EQ(code(before), Code::request_timeout);

@@ -41,7 +41,7 @@ TEST_F(ProposerTest, MoreFactsThanTheEngineTakesAtOnceArePartedM2) {
   ASSERT_EQ(service.session_count(), static_cast<size_t>(kSessions));
   for (int i = 0; i < 20; ++i) {
     now = now + Duration::millis(100);
-    proposer.on_tick();
+    tick();
   }
   settle();
   EXPECT_EQ(service.session_count(), 0u);
@@ -161,7 +161,7 @@ TEST_F(ProposerTest, M2_ABatchTheEngineRefusesIsOfferedAgainFirst) {
   proposer.flush();
   EXPECT_EQ(log.size(), 1u);
   engine_refuses = false;
-  proposer.on_tick();
+  tick();
   settle();
   EXPECT_TRUE(service.exists("/a"));
   EXPECT_TRUE(service.exists("/b"));
@@ -200,7 +200,7 @@ TEST_F(ProposerTest, AReconfigurationWaitsAndIsThenTheWritingOfTheConfiguration)
   EXPECT_EQ(service.get("/zookeeper/config", state::super_identities())->data, "server.1=...");
   EXPECT_TRUE(service.exists("/behind"));
   const size_t before = log.size();
-  proposer.publish_members();
+  housekeeping.publish_members();
   settle();
   EXPECT_EQ(log.size(), before) << "it is written already";
 }
@@ -226,8 +226,8 @@ TEST_F(ProposerTest, TheMembersArePublishedWhenTheyAreOthers) {
   begin();
   settle();
   config = "one";
-  proposer.publish_members();
-  proposer.publish_members();
+  housekeeping.publish_members();
+  housekeeping.publish_members();
   settle();
   EXPECT_EQ(service.get("/zookeeper/config", state::super_identities())->data, "one");
   EXPECT_EQ(log.size(), 2u);
@@ -309,7 +309,7 @@ TEST_F(ProposerTest, B52_AnEpochThatIsNearlyUsedUpIsGivenUp) {
   proposer.take(kPeer, from_peer(1, requests));
   for (int i = 0; i < 30; ++i) settle();
   EXPECT_EQ(service.last_zxid().counter(), 1000u);
-  proposer.on_tick();
+  tick();
   EXPECT_EQ(ballots_asked, 1);
 }
 
@@ -323,14 +323,14 @@ TEST_F(ProposerTest, B52_WhatIsUnderWayAtTheEndOfAnEpochIsNotLost) {
   proposer.take(kPeer, from_peer(996, std::vector(5, set("/n", "y"))));  // one too many
   EXPECT_EQ(proposer.figures().in_flight, 4u);
   engine_refuses = true;
-  proposer.on_tick();
+  tick();
   EXPECT_EQ(ballots_asked, 0);
   engine_refuses = false;
-  proposer.on_tick();
+  tick();
   apply_all();
   EXPECT_EQ(service.last_zxid().counter(), 1000u);
   EXPECT_EQ(proposer.figures().backlog, 1u);
-  proposer.on_tick();
+  tick();
   EXPECT_EQ(ballots_asked, 1);
 }
 

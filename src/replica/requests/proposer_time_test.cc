@@ -18,7 +18,7 @@ class ProposerInSlices : public ProposerTest {
     int turns = 0;
     for (; turns < 1000 && !is_done(); ++turns) {
       left = 10'000;
-      proposer.on_tick();
+      tick();
       settle();
     }
     EXPECT_TRUE(is_done());
@@ -52,7 +52,7 @@ TEST_F(ProposerInSlices, ALongMultiTakesSeveralTurnsAndKeepsItsPlace) {
   int turns = 0;
   for (; turns < 100 && !service.exists("/99/child"); ++turns) {
     left = 10'000;
-    proposer.on_tick();
+    tick();
     settle();
   }
   EXPECT_GT(turns, 10);
@@ -73,7 +73,7 @@ TEST_F(ProposerInSlices, AForwardedMultiIsDecodedInSlicesAndRefusedIfItsEndIsMal
   int turns_to_refusal = 0;
   for (int turn = 0; turn < 500; ++turn) {
     left = 10'000;
-    proposer.on_tick();
+    tick();
     settle();
     turns_to_refusal += answers.empty() ? 1 : 0;
   }
@@ -139,9 +139,9 @@ TEST_F(ProposerInSlices, NoSessionExpiresWhileANewMasterReadsPreparedTransaction
   begin(3);
   proposer.take(kPeer, from_peer(1, {resume_session(SessionId(8))}, 3));
   left = 0;
-  for (int tick = 0; tick < 30; ++tick) {
+  for (int i = 0; i < 30; ++i) {
     now = now + Duration::millis(100);
-    proposer.on_tick();
+    tick();
   }
   run_until([this] { return proposer.figures().backlog == 0; });
   EXPECT_EQ(service.session_count(), 2U);
@@ -161,7 +161,7 @@ TEST_F(ProposerTest, OnlyItsOwnerKeepsASessionAlive) {
     now = now + Duration::millis(100);
     for (const int64_t session : {5, 6}) deadlines.touch(kPeer, SessionId(session));
     if (i % 2) proposer.take(kPeer, from_peer(3 + i / 2, {set("/n", "x", -1, SessionId(6))}));  // refused: moved
-    proposer.on_tick();
+    tick();
     settle();
     if (i == 8) {
       EXPECT_TRUE(service.session(SessionId(6))) << "expired early";
@@ -181,7 +181,7 @@ TEST_F(ProposerTest, ResumingASessionIsASignOfItsLife) {
       take_own(ForwardKind::request, {kSelf, 7, 1}, resume_session(SessionId(6)));
     }
     now = now + Duration::millis(100);
-    proposer.on_tick();
+    tick();
     settle();
     if (i == 17) {
       EXPECT_EQ(service.session_count(), 2u);
@@ -189,7 +189,7 @@ TEST_F(ProposerTest, ResumingASessionIsASignOfItsLife) {
   }
   for (int i = 0; i < 10; ++i) {
     now = now + Duration::millis(100);
-    proposer.on_tick();
+    tick();
   }
   settle();
   EXPECT_EQ(service.session_count(), 0u);
@@ -207,7 +207,7 @@ TEST_F(ProposerTest, DueContainersAndSilentSessionsGoByTheMastersOwnRequests) {
   settle();
   for (int i = 0; i < 700; ++i) {
     now = now + Duration::millis(100);
-    proposer.on_tick();
+    tick();
     settle();
     if (i == 8) {
       EXPECT_TRUE(service.exists("/e")) << "expired early";
@@ -226,7 +226,7 @@ TEST_F(ProposerTest, B48_ANewMasterGivesEverySessionItsWholeTimeout) {
   const auto wait = [&](int hundred_ms) {
     for (int i = 0; i < hundred_ms; ++i) {
       now = now + Duration::millis(100);
-      proposer.on_tick();
+      tick();
       settle();
     }
   };
@@ -253,7 +253,7 @@ TEST_F(ProposerTest, CH_39_ALostLockIsFreeAfterItsDelayWhichANewMasterBeginsAnew
   const auto wait = [&](int hundred_ms) {
     for (int i = 0; i < hundred_ms; ++i) {
       now = now + Duration::millis(100);
-      proposer.on_tick();
+      tick();
       settle();
     }
   };
@@ -281,7 +281,7 @@ TEST_F(ProposerTest, CH_39_TheDelayOfADeletedLockEndsQuietly) {
   settle();
   const auto wait = [&] {
     now = now + Duration::millis(100);
-    proposer.on_tick();
+    tick();
     settle();
   };
   while (service.session(SessionId(5))) wait();
@@ -305,7 +305,7 @@ TEST_F(ProposerTest, ANewMasterRestartsManyLockDelaysInTheBackground) {
   const auto wait = [&](int hundred_ms) {
     for (int i = 0; i < hundred_ms; ++i) {
       now = now + Duration::millis(100);
-      proposer.on_tick();
+      tick();
       settle();
     }
   };
@@ -345,16 +345,16 @@ TEST_F(ProposerTest, ClientsAreServedWhileManyLeasesOfKeysExpire) {
     ask(keys::GrantRequest{lease, 2});
     settle();
   }
-  const auto tick = [&] {
+  const auto advance = [&] {
     now = now + Duration::millis(100);
-    proposer.on_tick();
+    tick();
   };
-  for (int i = 0; i < 30; ++i) tick();  // nothing is applied meanwhile
+  for (int i = 0; i < 30; ++i) advance();  // nothing is applied meanwhile
   ask(keys::GrantRequest{9999, 1000});
   for (int i = 0; i < 500 && !service.keyspace().leases().contains(9999); ++i) settle();
   EXPECT_GE(service.keyspace().leases().size(), 4000U);
   for (int i = 0; i < 500; ++i) {
-    tick();
+    advance();
     settle();
   }
   EXPECT_EQ(service.keyspace().leases().size(), 1U);

@@ -33,7 +33,8 @@ Requests::Requests(env::World& world, const Options& options, const state::Servi
       turns_(turns),
       shown_(options, roster, service),
       answered_last_(std::move(answered_last)),
-      proposer_(world.clock, options, service, deadlines, *this),
+      proposer_(world.clock, options, service, deadlines, config_, *this),
+      housekeeping_(deadlines, config_, proposer_, *this),
       forwarder_(self_, world.entropy.u64(), *this),
       forward_retry_(options.forward_retry) {}
 
@@ -114,6 +115,7 @@ void Requests::lead(Epoch epoch) {
   }
   const bool finalizes = finalizes_new_cell_ && service_.last_zxid() == Zxid();
   proposer_.begin(epoch, std::move(secret), finalizes ? state::first_record(format) : Bytes());
+  housekeeping_.close_ending_sessions();
   reconfiguration_.begin();
   members_to_publish_ = true;
   if (checkpoints_leases_ && (finalizes ? format : roster_.data_format()) < DataFormat::v2) {
@@ -122,7 +124,7 @@ void Requests::lead(Epoch epoch) {
 }
 
 void Requests::change_cell(const state::CellChange& change) {
-  proposer_.change_cell({encode(change)});
+  proposer_.submit(Priority::master, state::CellRequest{encode(change)});
   turns_.end_soon();
 }
 
@@ -190,6 +192,7 @@ void Requests::on_reads_refused(const std::vector<uint64_t>& tokens) {
 // --- time
 
 void Requests::on_tick() {
+  housekeeping_.on_tick();
   proposer_.on_tick();
   if (world_.peers.queued_bytes(forwarder_.master(), env::PeerLane::ordered) > 0) {
     forwarder_.on_still_sending(world_.clock.now());
@@ -209,7 +212,7 @@ void Requests::publish_members() {
   reconfiguration_.advance(world_.clock.now());
   if (roster_.current().joint() || reconfiguration_.request_waits()) return;
   members_to_publish_ = false;
-  proposer_.publish_members();
+  housekeeping_.publish_members();
 }
 
 void Requests::propose_gathered() {

@@ -16,13 +16,14 @@
 #include "replica/reconfiguration.h"
 #include "replica/replica_port.h"
 #include "replica/requests/forwarder.h"
+#include "replica/requests/housekeeping.h"
 #include "replica/requests/proposer.h"
 #include "replica/turns.h"
 #include "state/txn/cell_record.h"
 
 namespace conclave::replica {
 
-class Requests final : public env::PeerReceiver, private ProposerPorts, private ForwarderPorts {
+class Requests final : public env::PeerReceiver, private MasterPorts, private ForwarderPorts {
  public:
   // `answered_last` is called when this replica has left the cell, and the master has answered what it was asked.
   Requests(env::World& world, const Options& options, const state::Service& service, Driver& driver,
@@ -52,7 +53,8 @@ class Requests final : public env::PeerReceiver, private ProposerPorts, private 
   void lead(Epoch epoch);
   void end();
   bool leads() const { return proposer_.active(); }
-  // As Proposer::change_cell. REQUIRES: leads().
+  bool has_led(Epoch epoch) const { return proposer_.epoch() == epoch; }
+  // Proposes a change of the cell record that no client has requested. REQUIRES: leads().
   void change_cell(const state::CellChange& change);
   // As state::Evaluator::renew_settled_lease. REQUIRES: leads().
   int64_t renew_settled_lease(int64_t lease) { return proposer_.renew_settled_lease(lease); }
@@ -84,7 +86,7 @@ class Requests final : public env::PeerReceiver, private ProposerPorts, private 
   void on_peer_frame(ReplicaId from, BytesView frame) override;
   void on_peer_up(ReplicaId peer) override;
   void on_peer_activity(ReplicaId peer, env::LinkActivity activity) override;
-  // ProposerPorts
+  // MasterPorts
   bool propose(std::vector<Blob> facts) override {
     return !driver_.is_congested() && driver_.propose(std::move(facts));
   }
@@ -132,7 +134,9 @@ class Requests final : public env::PeerReceiver, private ProposerPorts, private 
   const ShownMembers shown_;
   const std::function<void()> answered_last_;
   ChangeGate* gate_ = nullptr;
+  ConfigNode config_{service_, *this};
   Proposer proposer_;
+  Housekeeping housekeeping_;
   Forwarder forwarder_;
   const Duration forward_retry_;
   Instant flushed_at_ = world_.clock.now();  // It is at most a tick old, which is exact enough for retries.

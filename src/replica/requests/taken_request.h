@@ -16,11 +16,12 @@ namespace conclave::replica {
 
 struct TakenRequest {
   wire::peer::ForwardKind kind = wire::peer::ForwardKind::request;
-  state::RequestTag tag;  // number 0: the master itself asks for it
+  state::RequestTag tag;  // Its number is 0 in the master's own requests.
   state::Request request;
-  Instant waits_since{};  // held, or behind one that is; 0: it did not wait yet
+  uint64_t arrival = 0;   // RequestQueue numbers the requests from 1.
+  Instant waits_since{};  // The time at which it was first held, or 0.
   // A request of this replica's own clients is shared with the forwarder, because a large one takes long to copy. It
-  // then stands in for `request`. Held requests are always copies.
+  // then stands in for `request`.
   std::shared_ptr<const state::Request> shared = nullptr;
   std::shared_ptr<state::UnreadOperations> unread = nullptr;  // of a long multi that another replica has forwarded
   std::function<void()> evaluated = nullptr;                  // from Proposer::release()

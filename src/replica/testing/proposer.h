@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "env/testing/fakes.h"
+#include "replica/requests/housekeeping.h"
 #include "replica/requests/proposer.h"
 #include "replica/testing/cell.h"
 
@@ -32,7 +33,7 @@ inline Options test_options() {
 }
 
 // A proposer over a real state, with an engine that does what the test says.
-class ProposerTest : public testing::Test, public ProposerPorts {
+class ProposerTest : public testing::Test, public MasterPorts {
  protected:
   bool propose(std::vector<Blob> facts) override {
     if (engine_refuses || facts.size() > options.consensus.slots_in_flight_max) return false;
@@ -78,7 +79,14 @@ class ProposerTest : public testing::Test, public ProposerPorts {
       apply_all();
     }
   }
-  void begin(uint32_t epoch = 2) { proposer.begin(Epoch(epoch), secret); }
+  void begin(uint32_t epoch = 2) {
+    proposer.begin(Epoch(epoch), secret);
+    housekeeping.close_ending_sessions();
+  }
+  void tick() {
+    housekeeping.on_tick();
+    proposer.on_tick();
+  }
   void take_own(ForwardKind kind, const state::RequestTag& tag, state::Request request) {
     proposer.take_own(kind, tag, std::make_shared<const state::Request>(std::move(request)));
   }
@@ -101,7 +109,9 @@ class ProposerTest : public testing::Test, public ProposerPorts {
   Instant& now = clock.time;
   state::Service service;
   Deadlines deadlines{clock, options, service};
-  Proposer proposer{clock, options, service, deadlines, *this};
+  ConfigNode config_node{service, *this};
+  Proposer proposer{clock, options, service, deadlines, config_node, *this};
+  Housekeeping housekeeping{deadlines, config_node, proposer, *this};
   std::deque<Bytes> bodies;  // of forwarded requests
   std::vector<Blob> log;
   size_t applied = 0;

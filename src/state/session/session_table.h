@@ -1,6 +1,6 @@
 // The sessions of a cell in the replicated state: id, password, timeout, the replica that the client
 // is connected to, and the session's ephemeral nodes. Leases are in the master's table
-// (session_leases.h); only opening, moving and closing a session are facts. Loop thread only; no
+// (expiries.h); only opening, moving and closing a session are facts. Loop thread only; no
 // clock.
 #pragma once
 

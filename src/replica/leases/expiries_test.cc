@@ -1,8 +1,10 @@
-#include "replica/leases/session_leases.h"
+#include "replica/leases/expiries.h"
 
 #include <gtest/gtest.h>
 
-namespace conclave::replica::session_leases_test {
+#include "base/ids.h"
+
+namespace conclave::replica::expiries_test {
 namespace {
 
 constexpr Duration kSlack = Duration::millis(200);
@@ -12,7 +14,7 @@ Instant at_ms(int64_t ms) {
 const SessionId kA(1), kB(2);
 
 // Asks every 100 ms, as the replica does.
-std::vector<SessionId> expire_until(SessionLeases& leases, int64_t from_ms, int64_t to_ms) {
+std::vector<SessionId> expire_until(Expiries<SessionId>& leases, int64_t from_ms, int64_t to_ms) {
   std::vector<SessionId> all;
   for (int64_t t = from_ms; t <= to_ms; t += 100) {
     for (const SessionId session : leases.expire(at_ms(t))) all.push_back(session);
@@ -20,16 +22,16 @@ std::vector<SessionId> expire_until(SessionLeases& leases, int64_t from_ms, int6
   return all;
 }
 
-TEST(SessionLeases, NeverExpiresBeforeItsTimeoutAndOnceAfterIt) {
-  SessionLeases leases(kSlack);
+TEST(Expiries, NeverExpiresBeforeItsTimeoutAndOnceAfterIt) {
+  Expiries<SessionId> leases(kSlack);
   leases.add(kA, 1000, at_ms(0));
   EXPECT_TRUE(expire_until(leases, 0, 1100).empty());
   EXPECT_EQ(expire_until(leases, 1200, 5000), std::vector{kA});
   EXPECT_EQ(leases.size(), 0u);
 }
 
-TEST(SessionLeases, AnySignOfLifeMovesTheDeadlineAndNeverBack) {
-  SessionLeases leases(kSlack);
+TEST(Expiries, AnySignOfLifeMovesTheDeadlineAndNeverBack) {
+  Expiries<SessionId> leases(kSlack);
   leases.add(kA, 1000, at_ms(0));
   EXPECT_TRUE(expire_until(leases, 0, 900).empty());
   leases.touch(kA, at_ms(900));
@@ -38,8 +40,8 @@ TEST(SessionLeases, AnySignOfLifeMovesTheDeadlineAndNeverBack) {
   EXPECT_EQ(expire_until(leases, 2100, 2200).size(), 1u);
 }
 
-TEST(SessionLeases, B48_AStandstillExpiresNobody) {
-  SessionLeases leases(kSlack);
+TEST(Expiries, B48_AStandstillExpiresNobody) {
+  Expiries<SessionId> leases(kSlack);
   leases.add(kA, 1000, at_ms(0));
   leases.add(kB, 3000, at_ms(0));
   EXPECT_TRUE(leases.expire(at_ms(100)).empty());
@@ -48,8 +50,8 @@ TEST(SessionLeases, B48_AStandstillExpiresNobody) {
   EXPECT_EQ(expire_until(leases, 61'100, 64'000), (std::vector{kA, kB}));
 }
 
-TEST(SessionLeases, RemovedSessionsAreForgotten) {
-  SessionLeases leases(kSlack);
+TEST(Expiries, RemovedSessionsAreForgotten) {
+  Expiries<SessionId> leases(kSlack);
   leases.add(kA, 1000, at_ms(0));
   leases.remove(kA);
   leases.touch(kA, at_ms(1));
@@ -57,15 +59,15 @@ TEST(SessionLeases, RemovedSessionsAreForgotten) {
   EXPECT_EQ(leases.size(), 0u);
 }
 
-TEST(SessionLeases, B48_NorDoesOneRightAfterAMasterBegan) {
-  SessionLeases leases(kSlack);
+TEST(Expiries, B48_NorDoesOneRightAfterAMasterBegan) {
+  Expiries<SessionId> leases(kSlack);
   leases.add(kA, 1'000, at_ms(0));
   EXPECT_TRUE(leases.expire(at_ms(60'000)).empty());
   EXPECT_TRUE(leases.expire(at_ms(60'900)).empty());
 }
 
-TEST(SessionLeases, ANewTimeoutCountsFromThenOn) {
-  SessionLeases leases(kSlack);
+TEST(Expiries, ANewTimeoutCountsFromThenOn) {
+  Expiries<SessionId> leases(kSlack);
   leases.add(kA, 10'000, at_ms(0));
   leases.add(kB, 1'000, at_ms(0));
   EXPECT_TRUE(expire_until(leases, 0, 500).empty());
@@ -79,8 +81,8 @@ TEST(SessionLeases, ANewTimeoutCountsFromThenOn) {
 }
 
 // CH-69: a client that asks, and never acknowledges, must not keep its session.
-TEST(SessionLeases, RequestsKeepOnlySessionsWithoutACache) {
-  SessionLeases leases(Duration{});
+TEST(Expiries, RequestsKeepOnlySessionsWithoutACache) {
+  Expiries<SessionId> leases(Duration{});
   leases.add(SessionId(1), 1000, Instant{0});
   leases.add(SessionId(2), 1000, Instant{0}, /*by_word_only=*/true);
   for (int64_t ms = 100; ms < 1000; ms += 100) {
@@ -92,4 +94,4 @@ TEST(SessionLeases, RequestsKeepOnlySessionsWithoutACache) {
 }
 
 }  // namespace
-}  // namespace conclave::replica::session_leases_test
+}  // namespace conclave::replica::expiries_test
