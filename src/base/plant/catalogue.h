@@ -193,7 +193,7 @@ namespace conclave::plant {
     "a transaction that was committed while the replica healed is not applied (H3)", "digest")                         \
   X(cut_off_replica_keeps_clients, "", "frontend/zookeeper/connection.cc",                                             \
     "a replica that is cut off answers clients whose sessions expire elsewhere", "expiry")                             \
-  X(client_ahead_admitted, "", "frontend/zookeeper/connection.cc",                                                     \
+  X(client_ahead_admitted, "", "frontend/zookeeper/connection/handshake.cc",                                           \
     "a client may go to a replica that is behind what it has seen (single system image)", "session order")             \
   X(reply_overtakes, "B50", "frontend/zookeeper/requests/pipeline.cc",                                                 \
     "a read is answered before the write ahead of it", "client protocol")                                              \

@@ -1,11 +1,11 @@
 #include "frontend/zookeeper/connection.h"
 
 #include <algorithm>
+#include <fmt/format.h>
+#include <utility>
 
-#include "base/crypto/secret.h"
-#include "base/log.h"
+#include "base/assert.h"
 #include "base/plant.h"
-#include "base/probe.h"
 #include "base/work/prefetch.h"
 #include "frontend/zookeeper/authentication.h"
 #include "frontend/zookeeper/requests/record.h"
@@ -14,62 +14,270 @@
 namespace conclave::frontend::zookeeper {
 namespace {
 
-// For a frame that has begun: 10 kB/s are enough.
-constexpr Duration kPatiencePerByte{100};
 // For a client that has had this replica removed, to read on before it must go elsewhere.
 constexpr Duration kPartingTime = Duration::millis(500);
-
-std::string hex(uint64_t value) {
-  char text[20];
-  std::snprintf(text, sizeof(text), "0x%llx", static_cast<unsigned long long>(value));
-  return text;
-}
+// For a client that does not read the long answer with which its connection ends.
+constexpr Duration kLinger = Duration::seconds(10);
 
 }  // namespace
 
 Connection::Connection(Hub* hub, ConnectionHost* host, WatcherId number, std::unique_ptr<env::Stream> stream,
                        const state::Identities& proved)
-    : hub_(hub),
-      host_(host),
-      stream_(hub->buffers.track(std::move(stream), *this)),
-      self_(std::make_shared<Connection*>(this)),
-      frames_(hub->settings.limits.first_frame_bytes_max) {
+    : hub_(hub), host_(host), stream_(hub->buffers.track(std::move(stream), *this)) {
   client_.number = number;
   client_.identities.push_back({.scheme = "ip", .id = ip_id(stream_->peer().host)});
   client_.identities.insert(client_.identities.end(), proved.begin(), proved.end());
   statistics_.established_ms = hub_->clock.wall_ms();
 }
 
-Connection::~Connection() {
-  *self_ = nullptr;
-}
+Connection::~Connection() = default;
 
 void Connection::start() {
-  deadline_ = hub_->clock.now() + hub_->settings.limits.connect_timeout;
+  handshake_.restart_deadline(hub_->clock.now());
   watch_deadline();
   stream_->set_handler(this);
 }
 
-// --- bytes in
+// --- input
 
 void Connection::on_data(BytesView bytes) {
   if (is_closed()) return;
-  now_ = hub_->clock.now();
+  const Instant now = hub_->clock.now();
   hub_->statistics.received_bytes += bytes.size();
-  check_memory();
-  in_on_data_ = true;
-  const auto partial_since = partial_since_;
-  const auto fed = frames_.feed(bytes, [this](BytesView message) { return on_frame(message); });
-  if (!fed && !is_closed()) on_fault(fed.error(), bytes);
-  in_on_data_ = false;
+  output_.check_memory();
+  input_.handle(now, [&] {
+    const auto fed = input_.feed(bytes, [this, now](BytesView message) { return on_frame(message, now); });
+    if (!fed && !is_closed()) on_fault(fed.error(), bytes);
+  });
   if (is_closed()) return;
-  if (partial_since && partial_since_ == partial_since) {  // a long frame over a slow line
-    partial_since_ = std::min(now_, *partial_since + kPatiencePerByte * static_cast<int64_t>(bytes.size()));
-  }
-  if (state_ == State::established) touch_session(now_);
+  if (is_established()) touch_session(now);
   settle_reading();
   flush();
 }
+
+Input::Taken Connection::on_frame(BytesView message, Instant now) {
+  CONCLAVE_ASSERT(is_established() || is_greeting());
+  if (!catches_up()) [[unlikely]]
+    return Input::Taken::not_yet;
+  ++statistics_.received;
+  ++hub_->statistics.received;
+  if (state_ == State::connecting) {
+    handshake_.on_request(message, now);
+  } else if (throttle_ != nullptr) {
+    throttle_->on_request(message, now);
+  } else {
+    pipeline_->on_request(message, now);
+  }
+  return takes_requests() && !output_.is_full() ? Input::Taken::wants_more : Input::Taken::wants_no_more;
+}
+
+bool Connection::takes_requests() const {
+  return pipeline_has_room() && (throttle_ == nullptr || !throttle_->full());
+}
+
+void Connection::on_fault(const FrameFault& fault, BytesView bytes) {
+  if (is_greeting()) {
+    const int32_t raw = big_endian(fault.length);
+    const std::string_view word(reinterpret_cast<const char*>(&raw), sizeof(raw));
+    ++statistics_.received;
+    ++hub_->statistics.received;
+    const BytesView argument = bytes.starts_with(word) ? bytes.substr(word.size()) : BytesView();
+    if (auto answer = host_->four_letter_word(word, argument, *this)) {
+      ++hub_->statistics.sent;
+      output_.add_long_answer(std::move(answer));
+      return finish("the server has answered the client's four-letter command");
+    }
+  }
+  close_now(fault.message(), log::Level::info);
+}
+
+void Connection::pass_waiting() {
+  const auto has_room = [this] { return pipeline_has_room() && !output_.is_congested() && catches_up(); };
+  const Instant now = hub_->clock.now();
+  input_.handle(now, [&] {
+    while (has_room() && throttle_->pass_next(now)) {
+      if (throttle_->full()) touch_session(now);  // Its pings are not read.
+    }
+  });
+  if (throttle_->any_waiting() && !has_room()) input_.hold();
+}
+
+void Connection::resume_frames() {
+  if (throttle_ != nullptr && throttle_->any_waiting()) {
+    pass_waiting();
+    if (throttle_->any_waiting() && output_.is_congested()) return;
+  }
+  if (!input_.is_held() || !takes_requests() || output_.is_congested() || !catches_up()) return;
+  const Instant now = hub_->clock.now();
+  if (!heartbeats_.has_recent(now)) touch_session(now);  // Its pings were not read.
+  input_.handle(now, [&] {
+    const auto take = [this, now](BytesView message) { return on_frame(message, now); };
+    const auto fed = input_.resume(take, [&](BytesView message) {
+      hub_->jobs.charge(cost::kUpdate);
+      return take(message);
+    });
+    if (!fed && !is_closed()) on_fault(fed.error(), {});
+  });
+  stream_->recount();
+}
+
+void Connection::settle_reading() {
+  if (is_closed()) return;
+  const bool is_congested = output_.is_congested();
+  const bool pauses = is_congested || input_.is_held() || !(is_greeting() || pipeline_has_room());
+  const bool starts_deadline = input_.set_paused(pauses);
+  if (starts_deadline || stream_->waits_for_memory()) watch_deadline();
+  if (!pauses || !is_established()) return;
+  if (is_congested || (input_.is_held() && pipeline_has_room()) || pipeline_->is_reading()) start_work();
+}
+
+void Connection::progressed() {
+  if (input_.is_handling()) return;  // All this is done afterwards.
+  resume_frames();
+  if (is_closed()) return;
+  settle_reading();
+  if (!output_.buffered().empty()) ask_for_flush();
+}
+
+// --- the end of the handshake
+
+void Connection::on_granted() {
+  const Instant now = hub_->clock.now();
+  heartbeats_ = Heartbeats(Duration::millis(timeout_ms()), handshake_.asked_at());
+  if (!client_.local && !client_.read_only && heartbeats_.must_close(now)) {
+    return close_now("the master took nearly the whole session timeout to grant the session", log::Level::info);
+  }
+  enter(State::established);
+  if (is_in_doubt(now)) touch_session(now);
+  record(hub_->settings.audit_log, audit::Operation::open_session, {client_.session, client_.identities}, {});
+  input_.set_frame_bytes_max(hub_->settings.limits.frame_bytes_max);
+  pipeline_ = std::make_unique<Pipeline>(hub_, &client_, &statistics_, static_cast<PipelineHost*>(this));
+  for (const BytesView memory : {memory_of(*this), memory_of(*pipeline_), memory_of(client_.identities.front())}) {
+    stream_->prefetch_before_input(memory);
+  }
+  if (hub_->settings.tenants != nullptr) {
+    throttle_ =
+        std::make_unique<Throttle>(hub_, &client_, pipeline_.get(), handshake_.resumes(), [this] { progressed(); });
+  }
+  respond(/*is_granted=*/true);
+  statistics_.last_operation = "SESS";
+  host_->holds_session(this);
+  progressed();
+}
+
+void Connection::on_expired() {
+  respond(/*is_granted=*/false);
+  finish("the session is expired");
+}
+
+void Connection::respond(bool is_granted) {
+  CONCLAVE_ASSERT(output_.queued_bytes() == 0);  // C1
+  handshake_.respond(is_granted, output_.buffer());
+  ++statistics_.sent;
+  ++hub_->statistics.sent;
+}
+
+// --- output
+
+void Connection::send_event(BytesView frame) {
+  output_.add_event(frame);
+  ask_for_flush();
+}
+
+bool Connection::gather_event(BytesView frame) {
+  const size_t before = output_.buffered().size();
+  output_.add_event(frame);
+  if (before + frame.size() <= Output::kShortBytes) return before == 0;
+  ask_for_flush();
+  return false;
+}
+
+void Connection::ask_for_flush() {
+  if (!std::exchange(flush_asked_, true)) host_->needs_flush(this);
+}
+
+size_t Connection::flush_as_asked() {
+  flush_asked_ = false;
+  const size_t bytes = output_.has_long_answer() ? 0 : output_.buffered().size();
+  flush();
+  return bytes;
+}
+
+// Each step follows pointers that the step before has loaded.
+void Connection::prefetch_for_flush(const Connection& next, const Connection& soon, const Connection& later) {
+  prefetch(memory_of(later));
+  prefetch(memory_of(*soon.stream_));
+  prefetch(soon.output_.buffered());
+  if (soon.pipeline_ != nullptr) prefetch(memory_of(*soon.pipeline_));
+  next.stream_->prefetch_for_write();
+}
+
+size_t Connection::queued_bytes() const {
+  return output_.queued_bytes() + (throttle_ ? throttle_->waiting_bytes() : 0);
+}
+
+size_t Connection::room(bool recheck) {
+  if (recheck) output_.check_memory();
+  return output_.room();
+}
+
+void Connection::flush(bool is_last) {
+  if (is_closed() || output_.buffered().empty()) return;
+  if (output_.check_overrun()) {
+    return close_now("the client is not reading: its pending events exceed clients.unsent_bytes_max", log::Level::info);
+  }
+  output_.flush(!output_.has_long_answer() && (is_last || !withholds_output(hub_->clock.now())));
+  if (is_established()) settle_reading();
+}
+
+void Connection::start_work() {
+  if (std::exchange(is_working_, true)) return;
+  if (!job_)
+    job_.emplace(hub_->executor, "answering a ZooKeeper client", [this](Budget& budget) { return work(budget); });
+  job_->wake();
+}
+
+env::Progress Connection::work(Budget& budget) {
+  if (state_ > State::closing) return env::Progress::done;
+  // While much waits for the client, its pings are not read, so its reading counts as a heartbeat.
+  if (output_.note_reading(budget) && is_established()) touch_session(hub_->clock.now());
+  output_.check_memory();
+  env::Progress progress = env::Progress::blocked;
+  if (output_.has_long_answer()) {
+    progress = send_long_answers(budget);
+  } else if (is_established() && pipeline_->is_reading() && !output_.is_congested()) {
+    progress = pipeline_->continue_read(budget);
+  }
+  if (is_closed()) return state_ == State::closing && output_.has_long_answer() ? progress : env::Progress::done;
+  resume_frames();
+  flush();
+  if (is_closed()) return env::done_if(!output_.has_long_answer());
+  settle_reading();
+  is_working_ = output_.is_congested() || (input_.is_held() && pipeline_has_room()) || pipeline_->is_reading();
+  if (!is_working_) return env::Progress::done;
+  return progress == env::Progress::done ? env::Progress::more : progress;
+}
+
+env::Progress Connection::send_long_answers(Budget& budget) {
+  const Instant now = hub_->clock.now();
+  if (output_.is_stream_full()) {
+    output_.recount(budget);
+    if (state_ == State::closing && output_.stalled_for(now) > kLinger) {
+      close_now("the client did not read the server's last response");
+    } else if (now < hub_->long_reads.wanted_until && output_.stalled_for(now) > env::ClientLimits().stall_timeout) {
+      close_now("the client has stopped reading, and the server needs the memory that the unsent responses occupy",
+                log::Level::info);
+    }
+    return env::Progress::blocked;
+  }
+  if (withholds_output(now)) return env::Progress::blocked;
+  if (output_.send_piece(budget) == LongAnswer::Left::lost) {
+    close_now("the replica loaded a snapshot while this response was being sent");
+  }
+  return env::done_if(!output_.has_long_answer());
+}
+
+// --- heartbeats and deadlines
 
 void Connection::touch_session(Instant now) {
   if (is_in_doubt(now)) watch_deadline();
@@ -94,312 +302,21 @@ bool Connection::withholds_output(Instant now) {
   return true;
 }
 
-bool Connection::on_frame(BytesView message) {
-  if (!catches_up()) [[unlikely]] {
-    delayed_frame_.emplace(message);
-    frames_held_ = true;
-    return false;
-  }
-  any_frame_ = true;
-  partial_since_.reset();
-  ++statistics_.received;
-  ++hub_->statistics.received;
-  if (state_ == State::greeting) {
-    on_connect_request(message);
-  } else if (throttle_ != nullptr) {
-    throttle_->on_request(message, now_);
-  } else {
-    pipeline_->on_request(message, now_);
-  }
-  // A closed connection holds its frames back for ever.
-  frames_held_ = !takes_requests() || long_ != nullptr || output_.size() > unsent_max_;
-  return !frames_held_;
-}
-
-bool Connection::takes_requests() const {
-  return is_established() && !pipeline_->closing() && !pipeline_->full() &&
-         (throttle_ == nullptr || !throttle_->full());
-}
-
-void Connection::on_fault(const FrameFault& fault, BytesView bytes) {
-  if (!any_frame_) {
-    const int32_t raw = big_endian(fault.length);
-    const std::string_view word(reinterpret_cast<const char*>(&raw), sizeof(raw));
-    ++statistics_.received;
-    ++hub_->statistics.received;
-    const BytesView argument = bytes.starts_with(word) ? bytes.substr(word.size()) : BytesView();
-    if (auto answer = host_->four_letter_word(word, argument, *this)) {
-      ++hub_->statistics.sent;
-      answered_by(std::move(answer));
-      return finish("the server has answered the client's four-letter command");
-    }
-  }
-  close_now(fault.message(), log::Level::info);
-}
-
-void Connection::pass_waiting() {
-  const auto has_room = [this] {
-    return is_established() && !pipeline_->closing() && !pipeline_->full() && !is_congested() && catches_up();
-  };
-  now_ = hub_->clock.now();
-  const bool nested = std::exchange(in_on_data_, true);
-  while (has_room() && throttle_->pass_next(now_)) {
-    if (throttle_->full()) touch_session(now_);  // its pings are not read
-  }
-  in_on_data_ = nested;
-  if (throttle_->any_waiting() && !has_room()) frames_held_ = true;  // until there is
-}
-
-void Connection::resume_frames() {
-  if (throttle_ != nullptr && throttle_->any_waiting()) {
-    pass_waiting();
-    if (throttle_->any_waiting() && is_congested()) return;
-  }
-  if (!frames_held_ || !takes_requests() || is_congested() || !catches_up()) return;
-  frames_held_ = false;
-  now_ = hub_->clock.now();
-  if (!heartbeats_.has_recent(now_)) touch_session(now_);  // its pings were not read
-  const bool nested = std::exchange(in_on_data_, true);
-  if (!delayed_frame_ || on_frame(*std::exchange(delayed_frame_, std::nullopt))) {
-    const auto fed = frames_.resume([this](BytesView message) {
-      hub_->jobs.charge(cost::kUpdate);
-      return on_frame(message);
-    });
-    if (!fed && !is_closed()) on_fault(fed.error(), {});
-  }
-  in_on_data_ = nested;
-  stream_->recount();
-}
-
-void Connection::settle_reading() {
-  if (is_closed()) return;
-  const bool too_much_unsent = is_congested();
-  const bool pause = state_ == State::waiting || too_much_unsent || frames_held_ ||
-                     (pipeline_ != nullptr && (pipeline_->full() || pipeline_->closing()));
-  if (pause != paused_) {
-    paused_ = pause;
-    if (pause) {
-      stream_->pause_reading();
-    } else {
-      stream_->resume_reading();
-    }
-  }
-  // A frame that has begun has a deadline, unless it is we who do not read.
-  if (pause || !frames_.partial()) {
-    partial_since_.reset();
-  } else if (!partial_since_) {
-    partial_since_ = now_;
-    watch_deadline();
-  }
-  if (stream_->waits_for_memory()) watch_deadline();
-  if (!pause || pipeline_ == nullptr) return;
-  const bool held_for_room = frames_held_ && !pipeline_->full() && !pipeline_->closing();
-  if (too_much_unsent || held_for_room || pipeline_->is_reading()) start_work();
-}
-
-// --- the handshake
-
-void Connection::on_connect_request(BytesView message) {
-  wire::Reader in(message);
-  const wire::ConnectRequest request = decode_connect_request(&in);
-  if (!in.ok()) return close_now("malformed connect request", log::Level::info);
-  if (request.password != wire::kOperatorPassword && !host_->admits_application(*this)) {
-    return close_now("too many connections");
-  }
-  stream_->keep();
-  add_certified(stream_->certified_subject(), hub_->settings.login, &client_.identities);
-  client_read_only_ = request.read_only;
-  client_.read_only = host_->read_only_mode();
-  if (!hub_->replica.serving() && !client_.read_only) {
-    return close_now("refused a client: no master is known, or this replica has failed", log::Level::info);
-  }
-  if (client_.read_only && !request.read_only.value_or(false)) {
-    return close_now("refused a client that does not accept read-only mode", log::Level::info);
-  }
-  const Zxid ours = hub_->replica.state().last_zxid();
-  if (request.last_zxid_seen > ours && !CONCLAVE_PLANT(client_ahead_admitted)) {
-    if (const auto left_out = hub_->refusals.admit(Refusal::client_ahead, hub_->clock.now())) {
-      CONCLAVE_PROBE("zookeeper.client-is-ahead");
-      log::info("zookeeper",
-                "refused a client that has seen a later transaction (zxid) than this replica; the client must try "
-                "another replica",
-                {{"client", to_string(peer())},
-                 {"seen", hex(request.last_zxid_seen.value)},
-                 {"ours", hex(ours.value)},
-                 {"left_out", *left_out}});
-    }
-    return close_now("the client has seen a later transaction than this replica");
-  }
-  timeout_ms_ = std::clamp<int64_t>(request.timeout_ms, hub_->settings.session_timeout_min_ms,
-                                    hub_->settings.session_timeout_max_ms);
-  state_ = State::waiting;
-  asked_at_ = now_;
-  ++hub_->statistics.connect_requests;
-  if (request.session == SessionId()) return create_session(request);
-  resume_session(request);
-}
-
-void Connection::create_session(const wire::ConnectRequest&) {
-  client_.session = hub_->replica.new_session_id();
-  const auto& password = hub_->settings.session_password;
-  client_.password = password ? password(client_.session) : hub_->entropy.bytes(wire::kPasswordBytes);
-  const bool local = hub_->settings.local_sessions_enabled && !hub_->replica.alone();
-  if (local || client_.read_only) {
-    client_.local = true;
-    hub_->local_sessions.add(client_.session, client_.password, timeout_ms_, now_);
-    return establish(timeout_ms_);
-  }
-  hub_->replica.submit(state::Request{.session = client_.session,
-                                      .identities = {},
-                                      .body = state::CreateSessionRequest{.id = client_.session,
-                                                                          .password = client_.password,
-                                                                          .timeout_ms = timeout_ms_}},
-                       [self = std::weak_ptr(self_)](replica::Reply reply) {
-                         const auto alive = self.lock();
-                         if (!alive || (*alive)->is_closed()) return;
-                         Connection& connection = **alive;
-                         if (reply.outcome.code != state::Code::ok) {
-                           return connection.close_now("the session could not be created", log::Level::info);
-                         }
-                         connection.establish(connection.timeout_ms_);
-                       });
-}
-
-void Connection::resume_session(const wire::ConnectRequest& request) {
-  ++hub_->statistics.sessions_resumed;
-  resumed_ = true;
-  client_.session = request.session;
-  client_.password = Bytes(request.password);
-  const auto* local = hub_->local_sessions.find(request.session);
-  if (local != nullptr && !client_.read_only && !hub_->settings.local_sessions_enabled) {
-    hub_->local_sessions.remove(
-        request.session);  // begun in read-only mode, which is over: nothing of it is in the log
-    return refuse_expired();
-  }
-  if (local != nullptr) {
-    client_.local = same_secret(local->password, request.password);
-    if (!client_.local) return refuse_expired();
-    hub_->local_sessions.add(client_.session, client_.password, timeout_ms_, now_);
-    return client_.read_only ? establish(timeout_ms_) : resume_local();
-  }
-  const auto known = hub_->replica.state().session(request.session);
-  const bool right = known && same_secret(known->password, request.password);
-  // No master to ask: what this replica knows must do. It may not have heard of the session yet (C4 of the client).
-  if (client_.read_only && !known) return close_now("this replica does not know the session", log::Level::info);
-  if (client_.read_only) return establish_or_refuse(right, right ? known->timeout_ms : 0);
-  if (right) host_->holds_session(this);  // C4
-  if (!hub_->leads) ++hub_->statistics.sessions_confirmed;
-  hub_->replica.submit(state::Request{.session = request.session,
-                                      .identities = {},
-                                      .body = state::ResumeSessionRequest{client_.password, timeout_ms_}},
-                       [self = std::weak_ptr(self_)](const replica::Reply& reply) {
-                         const auto alive = self.lock();
-                         if (alive && !(*alive)->is_closed()) (*alive)->on_resumed(reply.outcome.code);
-                       });
-}
-
-// The master does not know the session, and says so. But it may hold what the client has left behind, and gives that
-// up.
-void Connection::resume_local() {
-  host_->holds_session(this);
-  state::Request request{.session = SessionId(), .identities = {}, .body = state::ResumeSessionRequest{}};
-  name_local_session(client_.session, &request.identities);
-  hub_->replica.submit(std::move(request), [self = std::weak_ptr(self_)](const replica::Reply& reply) {
-    const auto alive = self.lock();
-    if (!alive || (*alive)->is_closed()) return;
-    if (reply.outcome.code != state::Code::connection_loss) return (*alive)->establish((*alive)->timeout_ms_);
-    (*alive)->close_now("the session could not be resumed", log::Level::info);
-  });
-}
-
-void Connection::on_resumed(state::Code code) {
-  if (code == state::Code::session_expired) return refuse_expired();
-  if (code != state::Code::ok) return close_now("the session could not be resumed", log::Level::info);
-  const auto session = hub_->replica.state().session(client_.session);
-  if (!session) return refuse_expired();
-  if (session->owner != hub_->replica.id()) return close_now("the session moved to another replica");
-  establish(session->timeout_ms);
-}
-
-void Connection::establish_or_refuse(bool known, int64_t timeout_ms) {
-  if (!known) return refuse_expired();
-  establish(timeout_ms);
-}
-
-void Connection::establish(int64_t timeout_ms) {
-  timeout_ms_ = timeout_ms;
-  const Instant now = hub_->clock.now();
-  client_.master_timeout = Duration::millis(timeout_ms) / 3;
-  heartbeats_ = Heartbeats(Duration::millis(timeout_ms), asked_at_);
-  if (!client_.local && !client_.read_only && heartbeats_.must_close(now)) {
-    return close_now("the master took nearly the whole session timeout to grant the session", log::Level::info);
-  }
-  state_ = State::established;
-  if (is_in_doubt(now)) touch_session(now);
-  record(hub_->settings.audit_log, audit::Operation::open_session, {client_.session, client_.identities}, {});
-  frames_.set_frame_bytes_max(hub_->settings.limits.frame_bytes_max);
-  pipeline_ = std::make_unique<Pipeline>(hub_, &client_, &statistics_, static_cast<PipelineHost*>(this));
-  for (const BytesView memory : {memory_of(*this), memory_of(*pipeline_), memory_of(client_.identities.front())}) {
-    stream_->prefetch_before_input(memory);
-  }
-  if (hub_->settings.tenants != nullptr) {
-    throttle_ = std::make_unique<Throttle>(hub_, &client_, pipeline_.get(), resumed_, [this] { progressed(); });
-  }
-  send_connect_response({.timeout_ms = static_cast<int32_t>(timeout_ms),
-                         .session = client_.session,
-                         .password = client_.password,
-                         .read_only = client_.read_only});
-  statistics_.last_operation = "SESS";
-  host_->holds_session(this);
-  progressed();
-}
-
-void Connection::refuse_expired() {
-  const Bytes zeroes(wire::kPasswordBytes, '\0');
-  record(hub_->settings.audit_log, audit::Operation::open_session, {client_.session, client_.identities},
-         wire::ErrorCode::session_expired);
-  if (const auto left_out = hub_->refusals.admit(Refusal::session, hub_->clock.now())) {
-    CONCLAVE_PROBE("zookeeper.session-refused");
-    log::info("zookeeper", "refused a session that is expired or whose password is wrong",
-              {{"session", hex(static_cast<uint64_t>(client_.session.value))},
-               {"client", to_string(peer())},
-               {"left_out", *left_out}});
-  }
-  send_connect_response({.timeout_ms = 0, .session = SessionId(), .password = zeroes, .read_only = client_.read_only});
-  finish("the session is expired");
-}
-
-void Connection::send_connect_response(const wire::ConnectResponse& response) {
-  const auto result = response.timeout_ms > 0 ? wire::ErrorCode::ok : wire::ErrorCode::session_expired;
-  hub_->calls.record(wire::OpCode::create_session, result, hub_->clock.now() - asked_at_);
-  wire::ConnectResponse sent = response;
-  if (!client_read_only_) sent.read_only.reset();
-  FrameWriter frame(&output_);
-  wire::Writer writer(&output_);
-  encode(sent, &writer);
-  frame.finish();
-  ++statistics_.sent;
-  ++hub_->statistics.sent;
-}
-
-// --- the end
-
 void Connection::watch_deadline() {
   if (!std::exchange(deadline_watched_, true)) host_->has_deadline(this);
 }
 
 bool Connection::check_deadlines(Instant now) {
-  const Limits& limits = hub_->settings.limits;
   const bool waits = !is_closed() && stream_->waits_for_memory();
   if (waits) {  // C6
-    deadline_ = now + limits.connect_timeout;
-    if (partial_since_) partial_since_ = now;
+    handshake_.restart_deadline(now);
+    input_.restart_deadline(now);
     if (is_established()) touch_session(now);
   }
   const bool lacks_master = is_established() && !client_.read_only && !parts_at_ && hub_->replica.waiting_for_master();
-  if (state_ == State::greeting && now >= deadline_) {
+  if (is_greeting() && handshake_.has_timed_out(now)) {
     close_now("timed out waiting for the connect request", log::Level::info);
-  } else if (partial_since_ && now - *partial_since_ >= limits.partial_frame_timeout) {
+  } else if (input_.has_timed_out(now, hub_->settings.limits.partial_frame_timeout)) {
     close_now("timed out waiting for the rest of a request", log::Level::info);
   } else if (parts_at_ && now >= *parts_at_) {
     finish("this replica has left the cell");
@@ -409,8 +326,8 @@ bool Connection::check_deadlines(Instant now) {
   } else if (lacks_master && !waits_for_master()) {
     close_now("this replica has had no master for a third of the session timeout", log::Level::info);
   }
-  deadline_watched_ = state_ == State::greeting ||
-                      (!is_closed() && (partial_since_ || parts_at_ || waits || lacks_master || is_in_doubt(now)));
+  deadline_watched_ = !is_closed() && (is_greeting() || input_.has_deadline() || parts_at_ || waits || lacks_master ||
+                                       is_in_doubt(now));
   return deadline_watched_;
 }
 
@@ -421,6 +338,13 @@ bool Connection::waits_for_master() {
   return true;
 }
 
+void Connection::part() {
+  parts_at_ = hub_->clock.now() + kPartingTime;
+  watch_deadline();
+}
+
+// --- the end
+
 void Connection::finish(std::string_view reason) {
   if (is_closed()) return;
   log::debug("zookeeper", "closing a connection", {{"client", to_string(peer())}, {"reason", reason}});
@@ -428,30 +352,21 @@ void Connection::finish(std::string_view reason) {
   flush(/*is_last=*/true);
   if (is_closed()) return;
   leave(State::closing);
-  if (long_ == nullptr) return stream_->close_after_writes();  // it gives up by itself if nothing moves
+  output_.close_after_writes();
+  if (!output_.has_long_answer()) return;
   stream_->pause_reading();
   start_work();
 }
 
-void Connection::part() {
-  parts_at_ = hub_->clock.now() + kPartingTime;
-  watch_deadline();
-}
-
-void Connection::drop(std::string_view reason) {
-  close_now(reason, log::Level::info);
-}
-
 void Connection::close_now(std::string_view reason, log::Level level) {
   if (state_ == State::gone) return;
-  if (state_ == State::silenced) state_ = before_silence_;
   const bool wanted = level != log::Level::debug || log::enabled(level);
   const auto left_out = level == log::Level::debug ? std::optional<uint64_t>(0)
                                                    : hub_->refusals.admit(Refusal::connection, hub_->clock.now());
   if (wanted && left_out) {
     log::write(level, "zookeeper", "closed a connection",
                {{"client", to_string(peer())},
-                {"session", hex(static_cast<uint64_t>(client_.session.value))},
+                {"session", fmt::format("{:#x}", static_cast<uint64_t>(client_.session.value))},
                 {"reason", reason},
                 {"left_out", *left_out}});
   }
@@ -459,28 +374,37 @@ void Connection::close_now(std::string_view reason, log::Level level) {
   tell_end(reason);
   leave(State::gone);
   hub_->jobs.charge(2 * cost::kUpdate);
-  long_.reset();
+  output_.discard();
   host_->gone(this);
 }
 
 void Connection::silence() {
-  before_silence_ = std::exchange(state_, State::silenced);
+  CONCLAVE_ASSERT(!is_closed());
+  enter(is_established() ? State::silenced_session : State::silenced);
+  handshake_.abandon();
   if (pipeline_ != nullptr) pipeline_->abandon();
 }
 
 void Connection::on_closed(const Error& reason) {
-  const bool is_dropped = reason.kind == ErrorKind::limit && state_ != State::greeting;
+  const bool is_dropped = reason.kind == ErrorKind::limit && !is_greeting();
   close_now(reason.message, is_dropped ? log::Level::info : log::Level::debug);
 }
 
 void Connection::tell_end(std::string_view why) const {
-  if (state_ != State::established || is_closing_session() || !hub_->settings.connection_ended) return;
+  const bool has_session = is_established() || state_ == State::silenced_session;
+  if (!has_session || is_closing_session() || !hub_->settings.connection_ended) return;
   hub_->settings.connection_ended(client_.session, to_string(peer()), why);
 }
 
-void Connection::leave(State next) {
+void Connection::enter(State next) {
+  CONCLAVE_ASSERT(next > state_);
   state_ = next;
-  partial_since_.reset();
+}
+
+void Connection::leave(State next) {
+  enter(next);
+  handshake_.abandon();
+  input_.cancel_deadline();
   if (pipeline_ != nullptr) pipeline_->abandon();
   if (throttle_ != nullptr) throttle_->abandon();
   hub_->delivery.forget(client_.number);

@@ -1,4 +1,4 @@
-#include "frontend/zookeeper/frame_ends.h"
+#include "frontend/zookeeper/connection/frame_ends.h"
 
 #include <gtest/gtest.h>
 #include <vector>
