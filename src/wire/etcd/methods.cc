@@ -1,98 +1,37 @@
 #include "wire/etcd/methods.h"
 
 #include <algorithm>
-#include <array>
 #include <string>
-#include <utility>
 
 namespace conclave::wire::etcd {
 namespace {
 
-struct Paths {
-  std::string_view grpc, json;
-};
-
-// In the order of Method.
-constexpr auto kPaths = std::to_array<Paths>({
-    {"/etcdserverpb.KV/Range", "/v3/kv/range"},
-    {"/etcdserverpb.KV/Put", "/v3/kv/put"},
-    {"/etcdserverpb.KV/DeleteRange", "/v3/kv/deleterange"},
-    {"/etcdserverpb.KV/Txn", "/v3/kv/txn"},
-    {"/etcdserverpb.KV/Compact", "/v3/kv/compaction"},
-    {"/conclave.Keys/Import", "/v3/conclave/import"},
-    {"/etcdserverpb.KV/RangeStream", ""},
-    {"/etcdserverpb.Watch/Watch", "/v3/watch"},
-    {"/etcdserverpb.Lease/LeaseGrant", "/v3/lease/grant"},
-    {"/etcdserverpb.Lease/LeaseRevoke", "/v3/lease/revoke"},
-    {"/etcdserverpb.Lease/LeaseKeepAlive", "/v3/lease/keepalive"},
-    {"/etcdserverpb.Lease/LeaseTimeToLive", "/v3/lease/timetolive"},
-    {"/etcdserverpb.Lease/LeaseLeases", "/v3/lease/leases"},
-    {"/etcdserverpb.Cluster/MemberList", "/v3/cluster/member/list"},
-    {"/etcdserverpb.Cluster/MemberAdd", "/v3/cluster/member/add"},
-    {"/etcdserverpb.Cluster/MemberRemove", "/v3/cluster/member/remove"},
-    {"/etcdserverpb.Cluster/MemberUpdate", "/v3/cluster/member/update"},
-    {"/etcdserverpb.Cluster/MemberPromote", "/v3/cluster/member/promote"},
-    {"/etcdserverpb.Maintenance/Alarm", "/v3/maintenance/alarm"},
-    {"/etcdserverpb.Maintenance/Status", "/v3/maintenance/status"},
-    {"/etcdserverpb.Maintenance/Defragment", "/v3/maintenance/defragment"},
-    {"/etcdserverpb.Maintenance/Hash", "/v3/maintenance/hash"},
-    {"/etcdserverpb.Maintenance/HashKV", "/v3/maintenance/hashkv"},
-    {"/etcdserverpb.Maintenance/Snapshot", "/v3/maintenance/snapshot"},
-    {"/etcdserverpb.Maintenance/MoveLeader", "/v3/maintenance/transfer-leadership"},
-    {"/etcdserverpb.Maintenance/Downgrade", "/v3/maintenance/downgrade"},
-    {"/etcdserverpb.Auth/AuthEnable", "/v3/auth/enable"},
-    {"/etcdserverpb.Auth/AuthDisable", "/v3/auth/disable"},
-    {"/etcdserverpb.Auth/AuthStatus", "/v3/auth/status"},
-    {"/etcdserverpb.Auth/Authenticate", "/v3/auth/authenticate"},
-    {"/etcdserverpb.Auth/UserAdd", "/v3/auth/user/add"},
-    {"/etcdserverpb.Auth/UserGet", "/v3/auth/user/get"},
-    {"/etcdserverpb.Auth/UserList", "/v3/auth/user/list"},
-    {"/etcdserverpb.Auth/UserDelete", "/v3/auth/user/delete"},
-    {"/etcdserverpb.Auth/UserChangePassword", "/v3/auth/user/changepw"},
-    {"/etcdserverpb.Auth/UserGrantRole", "/v3/auth/user/grant"},
-    {"/etcdserverpb.Auth/UserRevokeRole", "/v3/auth/user/revoke"},
-    {"/etcdserverpb.Auth/RoleAdd", "/v3/auth/role/add"},
-    {"/etcdserverpb.Auth/RoleGet", "/v3/auth/role/get"},
-    {"/etcdserverpb.Auth/RoleList", "/v3/auth/role/list"},
-    {"/etcdserverpb.Auth/RoleDelete", "/v3/auth/role/delete"},
-    {"/etcdserverpb.Auth/RoleGrantPermission", "/v3/auth/role/grant"},
-    {"/etcdserverpb.Auth/RoleRevokePermission", "/v3/auth/role/revoke"},
-    {"/v3lockpb.Lock/Lock", "/v3/lock/lock"},
-    {"/v3lockpb.Lock/Unlock", "/v3/lock/unlock"},
-    {"/v3electionpb.Election/Campaign", "/v3/election/campaign"},
-    {"/v3electionpb.Election/Proclaim", "/v3/election/proclaim"},
-    {"/v3electionpb.Election/Leader", "/v3/election/leader"},
-    {"/v3electionpb.Election/Observe", "/v3/election/observe"},
-    {"/v3electionpb.Election/Resign", "/v3/election/resign"},
-});
-static_assert(kPaths.size() == std::to_underlying(Method::resign) + 1);
-
-std::optional<Method> method_at(std::string_view path, std::string_view Paths::* kind) {
-  const auto* const found = std::ranges::find(kPaths, path, kind);
-  return found == kPaths.end() || path.empty() ? std::nullopt
-                                               : std::optional(static_cast<Method>(found - kPaths.begin()));
+std::optional<Method> method_at(std::string_view path, std::string_view MethodRow::* kind) {
+  const auto* const found = std::ranges::find(kMethods, path, kind);
+  return found == kMethods.end() || path.empty() ? std::nullopt
+                                                 : std::optional(static_cast<Method>(found - kMethods.begin()));
 }
 
 }  // namespace
 
 std::string_view grpc_path(Method method) {
-  return kPaths[std::to_underlying(method)].grpc;
+  return row_of(method).grpc_path;
 }
 
 std::string_view json_path(Method method) {
-  return kPaths[std::to_underlying(method)].json;
+  return row_of(method).json_path;
 }
 
 std::optional<Method> method_of_grpc(std::string_view path) {
-  return method_at(path, &Paths::grpc);
+  return method_at(path, &MethodRow::grpc_path);
 }
 
 std::optional<Method> method_of_json(std::string_view path) {
-  if (const auto method = method_at(path, &Paths::json)) return method;
+  if (const auto method = method_at(path, &MethodRow::json_path)) return method;
   std::string usual(path);
   if (usual.starts_with("/v3beta/")) usual.erase(3, 4);
   if (usual.starts_with("/v3/kv/lease/")) usual.erase(3, 3);
-  return method_at(usual, &Paths::json);
+  return method_at(usual, &MethodRow::json_path);
 }
 
 }  // namespace conclave::wire::etcd

@@ -1,72 +1,54 @@
 // The calls of the etcd v3 API, by their paths in gRPC and in JSON over HTTP. Pure.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <optional>
 #include <string_view>
+#include <utility>
+
+#include "wire/etcd/method_table.h"
 
 namespace conclave::wire::etcd {
 
 enum class Method : uint8_t {
-  range,
-  put,
-  delete_range,
-  txn,
-  compact,
-  import_keys,  // Conclave's own
-  range_stream,
-  watch,
-  lease_grant,
-  lease_revoke,
-  lease_keep_alive,
-  lease_time_to_live,
-  lease_list,
-  member_list,
-  member_add,
-  member_remove,
-  member_update,
-  member_promote,
-  alarm,
-  status,
-  defragment,
-  hash,
-  hash_kv,
-  snapshot,
-  move_leader,
-  downgrade,
-  auth_enable,
-  auth_disable,
-  auth_status,
-  authenticate,
-  user_add,
-  user_get,
-  user_list,
-  user_delete,
-  user_change_password,
-  user_grant_role,
-  user_revoke_role,
-  role_add,
-  role_get,
-  role_list,
-  role_delete,
-  role_grant_permission,
-  role_revoke_permission,
-  lock,
-  unlock,
-  campaign,
-  proclaim,
-  leader,
-  observe,
-  resign,
+#define CONCLAVE_ENUMERATOR(name, ...) name,
+  CONCLAVE_ETCD_METHODS(CONCLAVE_ENUMERATOR)
+#undef CONCLAVE_ENUMERATOR
 };
+
+// These are gRPC's terms. A server stream has any number of responses, and a bidirectional one also of requests.
+enum class Shape : uint8_t { unary, server_stream, bidi_stream };
+// A metered call counts against the rate limits of its tenant, and waits for them.
+enum class Cost : uint8_t { free, metered };
+// The part of the server that handles a call.
+enum class Service : uint8_t { kv, watches, leases, cluster, auth, locks };
+
+struct MethodRow {
+  std::string_view grpc_path;
+  std::string_view json_path;
+  Shape shape;
+  Service service;
+};
+
+inline constexpr std::array kMethods{
+#define CONCLAVE_ROW(name, grpc, json, shape, request, cost, service, handler) \
+  MethodRow{grpc, json, Shape::shape, Service::service},
+    CONCLAVE_ETCD_METHODS(CONCLAVE_ROW)
+#undef CONCLAVE_ROW
+};
+
+constexpr const MethodRow& row_of(Method method) {
+  return kMethods[std::to_underlying(method)];
+}
 
 // Any number of requests and of responses, in place of one each.
 constexpr bool is_stream(Method method) {
-  return method == Method::watch || method == Method::lease_keep_alive;
+  return row_of(method).shape == Shape::bidi_stream;
 }
 
 constexpr bool has_many_responses(Method method) {
-  return is_stream(method) || method == Method::range_stream || method == Method::snapshot || method == Method::observe;
+  return row_of(method).shape != Shape::unary;
 }
 
 // The call waits for what other clients do, for as long as its own client stays.

@@ -55,7 +55,7 @@ Result<RelayFrame> read_frame(BytesView in) {
   Decoder decoder(in);
   RelayFrame frame{.kind = static_cast<RelayFrame::Kind>(decoder.u8()), .call = decoder.varint()};
   if (frame.kind == RelayFrame::Kind::unary) frame.method = static_cast<Method>(decoder.u8());
-  if (frame.method > Method::resign) decoder.fault();
+  if (std::to_underlying(frame.method) >= kMethods.size()) decoder.fault();
   if (frame.kind == RelayFrame::Kind::begin || frame.kind == RelayFrame::Kind::unary) {
     frame.needs_leader = decoder.boolean();
     frame.token = decoder.bytes();

@@ -17,7 +17,7 @@ def entries(files: str, entry: str, begin: str = "", end: str = r"\Z") -> list[t
 
 OPCODES = {name: int(number.replace("'", ""), 0) for name, number in
            entries("wire/zookeeper/protocol.h", r"^  (\w+)(?: = )?([^,\n]*),", "enum class OpCode", "};")}
-ETCD_METHODS = {name: path for path, name in entries("wire/etcd/methods.cc", r'\{"(/[\w.]+/(\w+))",')}
+ETCD_METHODS = {name: path for path, name in entries("wire/etcd/method_table.h", r'X\(\w+, "(/[\w.]+/(\w+))",')}
 LOCK_METHODS = {name: int(number) for name, number in
                 entries("wire/chubby/chubby.proto", r"^ +\w+ (\w+) = (\d+);", r"message Call \{.*?oneof body", r"\}")}
 WORDS = [name for name, in entries("frontend/zookeeper/four_letter/four_letter_words.cc", r'\{"(\w+)",',

@@ -11,8 +11,6 @@
 namespace conclave::frontend::etcd {
 namespace {
 
-using Kind = keys::UsersChange::Kind;
-
 api::Status nobody_could_log_in() {
   return {api::StatusCode::failed_precondition,
           "conclave: no user with the role root has a password, so nobody could log in as root. Set a password "
@@ -168,23 +166,72 @@ void AuthCalls::change_with_hash(const CallPtr& call, keys::UsersChange change, 
   this->change(call, std::move(change));
 }
 
+void AuthCalls::delete_user(const CallPtr& call, const api::NameRequest& request) {
+  change(call, {.kind = Kind::delete_user, .user = request.name});
+}
+
+void AuthCalls::grant_role(const CallPtr& call, const api::GrantRoleRequest& request) {
+  change(call, {.kind = Kind::grant_role, .user = request.user, .role = request.role});
+}
+
+void AuthCalls::revoke_role(const CallPtr& call, const api::RevokeRoleRequest& request) {
+  change(call, {.kind = Kind::revoke_role, .user = request.name, .role = request.role});
+}
+
+void AuthCalls::add_role(const CallPtr& call, const api::NameRequest& request) {
+  change(call, {.kind = Kind::add_role, .role = request.name});
+}
+
+void AuthCalls::delete_role(const CallPtr& call, const api::RoleRequest& request) {
+  change(call, {.kind = Kind::delete_role, .role = request.role});
+}
+
+void AuthCalls::grant_permission(const CallPtr& call, const api::GrantPermissionRequest& request) {
+  if (!request.perm) return call->finish(api::Trouble::no_permission_given);
+  change(call, {.kind = Kind::grant_permission, .role = request.name, .permission = *request.perm});
+}
+
+void AuthCalls::revoke_permission(const CallPtr& call, const api::RevokePermissionRequest& request) {
+  change(call, {.kind = Kind::revoke_permission,
+                .role = request.role,
+                .permission = {.key = request.key, .range_end = request.range_end}});
+}
+
 // --- reads
 
-void AuthCalls::look_up(const CallPtr& call, std::string name) {
-  const size_t bytes = name.size();
-  cell_.after_sync(call, bytes, [this, raw = call.get(), name = std::move(name)] {
+void AuthCalls::status(const CallPtr& call) {
+  cell_.after_sync(call, 0, [this, raw = call.get()] {
     const keys::Users& users = cell_.keyspace().users();
-    switch (raw->method()) {
-      case api::Method::auth_status:
-        return raw->reply(api::AuthStatusResponse{cell_.header(), users.enabled(), users.revision()});
-      case api::Method::user_get:
-        return send_user(*raw, name);
-      case api::Method::role_get:
-        return send_role(*raw, name);
-      default:
-        return send_names(*raw);
-    }
+    raw->reply(api::AuthStatusResponse{cell_.header(), users.enabled(), users.revision()});
   });
+}
+
+void AuthCalls::get_user(const CallPtr& call, const api::NameRequest& request) {
+  cell_.after_sync(call, request.name.size(), [this, raw = call.get(), name = request.name] { send_user(*raw, name); });
+}
+
+void AuthCalls::get_role(const CallPtr& call, const api::RoleRequest& request) {
+  cell_.after_sync(call, request.role.size(), [this, raw = call.get(), name = request.role] { send_role(*raw, name); });
+}
+
+template <class Response, class Named>
+void AuthCalls::send_names(Call& call, const Named& named) const {
+  if (!cell_.admits(call, true)) return;
+  charge_answer(cell_, cost::kItem * named.size());
+  std::vector<std::string> names;
+  names.reserve(named.size());
+  for (const auto& [name, one] : named) names.push_back(name);
+  call.reply(Response{cell_.header(), std::move(names)});
+}
+
+void AuthCalls::list_users(const CallPtr& call) {
+  cell_.after_sync(
+      call, 0, [this, raw = call.get()] { send_names<api::UsersResponse>(*raw, cell_.keyspace().users().users()); });
+}
+
+void AuthCalls::list_roles(const CallPtr& call) {
+  cell_.after_sync(
+      call, 0, [this, raw = call.get()] { send_names<api::RolesResponse>(*raw, cell_.keyspace().users().roles()); });
 }
 
 void AuthCalls::send_user(Call& call, const std::string& name) const {
@@ -203,21 +250,6 @@ void AuthCalls::send_role(Call& call, const std::string& name) const {
   if (role == users.roles().end()) return call.finish(keys::Code::role_not_found);
   charge_answer(cell_, cost::kItem * 2 * role->second.size());
   call.reply(api::RoleResponse{cell_.header(), role->second});
-}
-
-void AuthCalls::send_names(Call& call) const {
-  if (!cell_.admits(call, true)) return;
-  const auto names_of = [this](const auto& named) {
-    charge_answer(cell_, cost::kItem * named.size());
-    std::vector<std::string> names;
-    names.reserve(named.size());
-    for (const auto& [name, one] : named) names.push_back(name);
-    return names;
-  };
-  const keys::Users& users = cell_.keyspace().users();
-  if (call.method() == api::Method::user_list)
-    return call.reply(api::UsersResponse{cell_.header(), names_of(users.users())});
-  call.reply(api::RolesResponse{cell_.header(), names_of(users.roles())});
 }
 
 }  // namespace conclave::frontend::etcd

@@ -14,14 +14,30 @@ class AuthCalls {
   explicit AuthCalls(Cell& cell);
 
   void authenticate(const CallPtr& call, api::PasswordRequest request);
-  // For one without a password.
-  void change(const CallPtr& call, keys::UsersChange change);
+  void enable(const CallPtr& call) { change(call, {.kind = Kind::enable}); }
+  void disable(const CallPtr& call) { change(call, {.kind = Kind::disable}); }
+  void status(const CallPtr& call);
+
   void add_user(const CallPtr& call, api::UserAddRequest request);
+  void delete_user(const CallPtr& call, const api::NameRequest& request);
   void change_password(const CallPtr& call, api::PasswordRequest request);
-  // The status, a list, or the user or role of that name: as the method of the call says.
-  void look_up(const CallPtr& call, std::string name);
+  void grant_role(const CallPtr& call, const api::GrantRoleRequest& request);
+  void revoke_role(const CallPtr& call, const api::RevokeRoleRequest& request);
+  void get_user(const CallPtr& call, const api::NameRequest& request);
+  void list_users(const CallPtr& call);
+
+  void add_role(const CallPtr& call, const api::NameRequest& request);
+  void delete_role(const CallPtr& call, const api::RoleRequest& request);
+  void grant_permission(const CallPtr& call, const api::GrantPermissionRequest& request);
+  void revoke_permission(const CallPtr& call, const api::RevokePermissionRequest& request);
+  void get_role(const CallPtr& call, const api::RoleRequest& request);
+  void list_roles(const CallPtr& call);
 
  private:
+  using Kind = keys::UsersChange::Kind;
+
+  // For one without a password.
+  void change(const CallPtr& call, keys::UsersChange change);
   void check_password(const CallPtr& call, const api::PasswordRequest& request);
   void lock_root_password_and_enable(const CallPtr& call);
   void change_with_password(const CallPtr& call, keys::UsersChange change, std::string password);
@@ -29,7 +45,8 @@ class AuthCalls {
   void change_with_hash(const CallPtr& call, keys::UsersChange change, std::string_view base64);
   void send_user(Call& call, const std::string& name) const;
   void send_role(Call& call, const std::string& name) const;
-  void send_names(Call& call) const;
+  template <class Response, class Named>
+  void send_names(Call& call, const Named& named) const;
 
   Cell& cell_;
   login::PasswordChecks passwords_;

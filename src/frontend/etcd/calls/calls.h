@@ -44,14 +44,10 @@ class Calls {
   uint64_t requests() const { return requests_; }
 
  private:
-  // Reads the request, and calls `serve(call, Message, bytes)` when its tenant has its turn.
-  template <class Message, class Serve>
-  void in_turn(const CallPtr& call, BytesView request, Serve serve);
-  void on_keys(const CallPtr& call, BytesView request);
-  void on_lease(const CallPtr& call, BytesView request);
-  void on_cluster(const CallPtr& call, BytesView request);
-  void on_auth(const CallPtr& call, BytesView request);
-  void on_lock(const CallPtr& call, BytesView request);
+  // Reads the request and passes it to the handler, as the row of the method says (wire/etcd/method_table.h).
+  template <class Request, api::Cost kCost, auto kHandler, class Part>
+  void serve(Part& part, const CallPtr& call, BytesView request);
+  void dispatch(const CallPtr& call, BytesView request);
 
   Cell& cell_;
   Watches& watches_;

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include "base/server_number.h"
+#include "frontend/etcd/calls/snapshot.h"
 #include "state/keys/read/scan.h"
 
 namespace conclave::frontend::etcd {
@@ -21,8 +22,10 @@ std::string_view alternative_to(api::Method method) {
       return "use `conclave member replace ID 'ID=HOST:2888;HOST:2181'`";
     case api::Method::alarm:
       return "alarms depend on memory use and cannot be set manually";
-    default:
+    case api::Method::downgrade:
       return "etcd's downgrade API does not apply to Conclave";
+    default:
+      return "Conclave has no equivalent";
   }
 }
 
@@ -74,7 +77,7 @@ std::optional<uint64_t> ClusterCalls::quota_bytes() const {
          std::min<uint64_t>(limit, cell_.context().replica.state().memory_bytes() + alarm_margin(limit));
 }
 
-void ClusterCalls::status(Call& call) const {
+void ClusterCalls::status(const CallPtr& call) const {
   const replica::Status replica = cell_.context().replica.status();
   const auto bytes = static_cast<int64_t>(database_bytes());
   api::StatusResponse response{.header = cell_.header(),
@@ -88,20 +91,20 @@ void ClusterCalls::status(Call& call) const {
                                .is_learner = replica.standing == replica::Standing::observer};
   if (const api::Status why = cell_.why_unhealthy(); !why.ok()) response.errors.push_back(why.text);
   if (is_full()) response.errors.push_back(fmt::format("memberID:{} alarm:NOSPACE ", replica.self.value));
-  call.reply(response);
+  call->reply(response);
 }
 
 // The alarm follows the memory, so there is nothing to deactivate.
-void ClusterCalls::alarm(Call& call, const api::AlarmRequest& request) const {
+void ClusterCalls::alarm(const CallPtr& call, const api::AlarmRequest& request) const {
   if (request.action != api::AlarmAction::get && request.action != api::AlarmAction::deactivate) return refuse(call);
   const bool is_asked_for = request.action == api::AlarmAction::get && request.alarm != api::AlarmType::corrupt;
-  if (!is_asked_for || !is_full()) return call.reply(api::HeaderResponse{cell_.header()});
+  if (!is_asked_for || !is_full()) return call->reply(api::HeaderResponse{cell_.header()});
   const keys::Header header = cell_.header();
-  call.reply(api::AlarmResponse{header, {{.member_id = header.member_id, .alarm = api::AlarmType::no_space}}});
+  call->reply(api::AlarmResponse{header, {{.member_id = header.member_id, .alarm = api::AlarmType::no_space}}});
 }
 
-void ClusterCalls::defragment(Call& call) const {
-  if (cell_.admits(call, true)) call.reply(api::Empty{});
+void ClusterCalls::defragment(const CallPtr& call) const {
+  if (cell_.admits(*call, true)) call->reply(api::Empty{});
 }
 
 void ClusterCalls::hash(const CallPtr& call, const api::RevisionRequest& request) {
@@ -159,9 +162,13 @@ void ClusterCalls::wait_for_master(const CallPtr& call, ReplicaId target, Instan
                             alive_.guard([this, call, target, started] { wait_for_master(call, target, started); }));
 }
 
-void ClusterCalls::refuse(Call& call) {
-  call.finish({api::StatusCode::unimplemented,
-               fmt::format("conclave: not supported by this API: {}", alternative_to(call.method()))});
+void ClusterCalls::snapshot(const CallPtr& call) {
+  send_snapshot(cell_, long_answers_, call);
+}
+
+void ClusterCalls::refuse(const CallPtr& call) const {
+  call->finish({api::StatusCode::unimplemented,
+                fmt::format("conclave: not supported by this API: {}", alternative_to(call->method()))});
 }
 
 }  // namespace conclave::frontend::etcd

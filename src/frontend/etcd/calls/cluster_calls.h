@@ -19,13 +19,15 @@ class ClusterCalls {
   ClusterCalls(Cell& cell, LongAnswers& long_answers) : cell_(cell), long_answers_(long_answers) {}
 
   void member_list(const CallPtr& call, const api::MemberListRequest& request);
-  void status(Call& call) const;
-  void alarm(Call& call, const api::AlarmRequest& request) const;
-  void defragment(Call& call) const;
+  void status(const CallPtr& call) const;
+  void alarm(const CallPtr& call, const api::AlarmRequest& request) const;
+  void defragment(const CallPtr& call) const;
+  void snapshot(const CallPtr& call);
+  void hash_all(const CallPtr& call) { hash(call, {}); }
   void hash(const CallPtr& call, const api::RevisionRequest& request);
   void move_leader(const CallPtr& call, const api::MoveLeaderRequest& request);
   // Says which command does it.
-  static void refuse(Call& call);
+  void refuse(const CallPtr& call) const;
 
   // Puts of some size are refused now.
   bool is_full() const;

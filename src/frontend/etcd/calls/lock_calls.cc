@@ -247,7 +247,8 @@ void LockCalls::withdraw(Recipe& recipe, const api::Status& status) {
 
 // --- holders
 
-void LockCalls::unlock(const CallPtr& call, Bytes key) {
+void LockCalls::unlock(const CallPtr& call, api::UnlockRequest request) {
+  Bytes& key = request.key;
   Recipe& recipe = begin(call, {});
   recipe.agent.txn({.success = {{keys::DeleteRequest{.key = std::move(key)}}}}, [this, &recipe](const Txn& response) {
     if (response) recipe.call().send(api::HeaderResponse{response->header});
@@ -275,9 +276,9 @@ void LockCalls::change_as_leader(const CallPtr& call, api::ProclaimRequest reque
 
 // --- observers
 
-void LockCalls::show_leader(const CallPtr& call, const Bytes& name) {
+void LockCalls::show_leader(const CallPtr& call, const api::LeaderRequest& request) {
   call->has_outcome = call->method() == api::Method::observe;
-  Recipe& recipe = begin(call, name);
+  Recipe& recipe = begin(call, request.name);
   if (call->method() == api::Method::observe) recipe.agent.tenant_of_events = std::exchange(call->tenant, nullptr);
   find_leader(recipe);
 }

@@ -27,11 +27,11 @@ class LockCalls {
 
   // Lock and Campaign.
   void acquire(const CallPtr& call, api::CampaignRequest request);
-  void unlock(const CallPtr& call, Bytes key);
+  void unlock(const CallPtr& call, api::UnlockRequest request);
   // Proclaim and Resign.
   void change_as_leader(const CallPtr& call, api::ProclaimRequest request);
   // Leader and Observe.
-  void show_leader(const CallPtr& call, const Bytes& name);
+  void show_leader(const CallPtr& call, const api::LeaderRequest& request);
   void on_ended(const Call& call);
 
  private:

@@ -14,7 +14,7 @@ constexpr auto kGrpcBounds = std::to_array<int64_t>(
 
 metrics::Labels grpc_method_labels() {
   metrics::Labels labels("grpc_method");
-  for (int number = 0; number <= std::to_underlying(wire::etcd::Method::resign); ++number) {
+  for (size_t number = 0; number < wire::etcd::kMethods.size(); ++number) {
     const auto method = static_cast<wire::etcd::Method>(number);
     std::string_view name = grpc_path(method).substr(1);
     const std::string_view service = take_until('/', &name);
