@@ -31,7 +31,9 @@ bool Holds::keep_behind(TakenRequest& taken) {
   const auto line = line_of(taken.get(), taken.tag);
   const auto behind = line ? behind_.find(*line) : behind_.end();
   if (behind == behind_.end()) return false;
-  behind->second.others.push_back(waiting(taken));
+  auto& [first, others] = behind->second;
+  CONCLAVE_ASSERT(taken.arrival > (others.empty() ? held_.at(first) : others.back()).arrival);  // M5
+  others.push_back(waiting(taken));
   return true;
 }
 

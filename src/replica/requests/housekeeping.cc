@@ -13,12 +13,13 @@ namespace conclave::replica {
 void Housekeeping::on_tick() {
   std::optional<state::KeysRequest> compaction = deadlines_.look_at_history(proposer_.active());
   if (!proposer_.active() || proposer_.is_epoch_ending()) return;
+  const bool is_behind = proposer_.queue().has_own_requests();
   close_ending_sessions();
   expire_sessions();
   end_lock_delays();
-  expire_key_leases();
+  if (!is_behind) expire_key_leases();  // M9
   checkpoint_key_leases();
-  if (compaction) proposer_.submit(Priority::upkeep, *std::move(compaction));
+  if (compaction) proposer_.submit(Priority::master, *std::move(compaction));
   reap_nodes();
 }
 
@@ -48,13 +49,12 @@ void Housekeeping::end_lock_delays() {
   for (state::LockClaim& lost : deadlines_.past_lock_delays()) {
     log::info("replica", "the lock-delay has ended: the lock of an expired session is being released",
               {{"path", lost.path}, {"session", to_string(lost.holder.session)}});
-    proposer_.submit(Priority::upkeep,
+    proposer_.submit(Priority::master,
                      state::EndLockDelayRequest{std::move(lost.path), lost.holder.session, lost.holder.handle});
   }
 }
 
 void Housekeeping::expire_key_leases() {
-  if (proposer_.queue().has_own_keys_request()) return;
   for (state::KeysRequest& end : deadlines_.ends_of_key_leases()) {
     CONCLAVE_PROBE("replica.key-lease-expired");
     proposer_.submit(Priority::master, std::move(end));
@@ -63,14 +63,14 @@ void Housekeeping::expire_key_leases() {
 
 void Housekeeping::checkpoint_key_leases() {
   if (!proposer_.has_capacity() || !ports_.may_checkpoint_leases()) return;
-  if (auto checkpoints = deadlines_.lease_checkpoints()) proposer_.submit(Priority::upkeep, *std::move(checkpoints));
+  if (auto checkpoints = deadlines_.lease_checkpoints()) proposer_.submit(Priority::master, *std::move(checkpoints));
 }
 
 void Housekeeping::reap_nodes() {
   const int64_t granted = std::max<int64_t>(ports_.time_left() / 3, 1);
   Budget budget(granted);
   for (std::string& path : deadlines_.nodes_to_reap(budget)) {
-    proposer_.submit(Priority::upkeep, state::ReapRequest{std::move(path)});
+    proposer_.submit(Priority::master, state::ReapRequest{std::move(path)});
   }
   ports_.spend(granted - budget.left());
 }

@@ -2,8 +2,8 @@
 // empty containers and nodes whose TTL has passed, writes lease checkpoints, compacts the keyspace and publishes the
 // members. Deadlines says what is due, and RequestQueue says when a request is evaluated. Loop thread only.
 //
-//   M9  Housekeeping does not keep clients from being served: it looks for expired etcd leases only when the earlier
-//       ones have been revoked, and for checkpoints only when there is capacity.
+//   M9  Housekeeping does not keep clients from being served: it looks for expired etcd leases only when its earlier
+//       requests have been evaluated, and for checkpoints only when there is capacity.
 #pragma once
 
 #include "replica/leases/deadlines.h"

@@ -77,16 +77,24 @@ void Proposer::handle(TakenRequest&& taken) {
   if (taken.kind == ForwardKind::sync) {
     return confirmations_.add({.tag = taken.tag, .item = {.number = taken.tag.number}, .sync = true});
   }
-  if (queue_.any_ready() || !has_capacity()) deadlines_.on_waiting(taken.get());
-  if (queue_.arrive(taken, Priority::client, !queue_.any_ready() && has_capacity(), is_catching_up_))
-    evaluate(std::move(taken));
+  admit(std::move(taken), Priority::client);
 }
 
 void Proposer::submit(Priority priority, state::RequestBody body, SessionId session) {
-  CONCLAVE_ASSERT(active());
-  TakenRequest own{.request = {.session = session, .identities = state::super_identities(), .body = std::move(body)}};
-  if (queue_.arrive(own, priority, priority == Priority::master && has_capacity(), is_catching_up_))
-    evaluate(std::move(own));
+  CONCLAVE_ASSERT(active() && priority != Priority::client);
+  admit({.request = {.session = session, .identities = state::super_identities(), .body = std::move(body)}}, priority);
+}
+
+void Proposer::admit(TakenRequest&& taken, Priority priority) {
+  CONCLAVE_ASSERT((priority == Priority::client) == (taken.tag.number != 0));
+  queue_.admit(taken);
+  if (!queue_.is_next(priority) || (priority != Priority::immediate && !has_capacity())) {
+    if (priority == Priority::client) deadlines_.on_waiting(taken.get());
+    return queue_.push(std::move(taken));
+  }
+  evaluate(std::move(taken));
+  // A decision makes the requests ready that have waited for it.
+  if (priority == Priority::client && queue_.any_ready()) drain_backlog();
 }
 
 bool Proposer::has_capacity() const {
@@ -130,7 +138,7 @@ bool Proposer::decode_slice(TakenRequest& taken) {
     taken.unread.reset();
     return true;
   }
-  queue_.put_back(std::move(taken));  // Held requests that are released meanwhile must still go before it (M5).
+  queue_.push(std::move(taken));  // It is not unfinished: a held request that is released meanwhile goes first (M5).
   ports_.continue_later();
   return false;
 }
@@ -195,7 +203,7 @@ void Proposer::offer(TakenRequest& taken, const state::Transaction& txn, Bytes e
     CONCLAVE_PROBE("replica.session-ends-in-parts");
     queue_.hold_session({.tag = taken.tag, .request = taken.get(), .arrival = taken.arrival}, txn.zxid);
   }
-  queue_.on_proposed(txn, [this](TakenRequest&& waited) { evaluate(std::move(waited)); });
+  queue_.on_proposed(txn);
 }
 
 // Those who asked are told before the client is let in, or with what takes its session elsewhere.
@@ -214,6 +222,7 @@ void Proposer::refuse(const TakenRequest& taken, const state::Refusal& refusal) 
   if (refusal.outcome.code != state::Code::session_moved) deadlines_.on_request(taken.get());
   Confirmations::Answer refused{.tag = taken.tag, .item = {.number = taken.tag.number, .after_zxid = refusal.after}};
   encode(refusal.outcome, &refused.item.outcome);
+  ports_.spend(static_cast<int64_t>(refused.item.outcome.size()));  // The answer to a read can be long.
   if (CONCLAVE_PLANT(refusal_not_confirmed)) return answer(std::move(refused));
   confirmations_.add(std::move(refused));
 }

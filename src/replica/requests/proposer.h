@@ -96,6 +96,8 @@ class Proposer final : private state::Admission {
 
   void catch_up();
   void handle(TakenRequest&& taken);
+  // Evaluates a new request if it is next and there is capacity, and queues it otherwise.
+  void admit(TakenRequest&& taken, Priority priority);
   // `continues`: as in state::EvaluateContext.
   void evaluate(TakenRequest&& taken, bool continues = false);
   // Returns true when the operations of a forwarded multi are decoded. Otherwise it has taken the request.

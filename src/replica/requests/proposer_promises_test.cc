@@ -143,6 +143,23 @@ TEST_F(ProposerPromisesTest, WhoWaitsGoesBeforeTheNextPromise) {
   EXPECT_TRUE(service.exists("/txn/held/two"));
 }
 
+TEST_F(ProposerPromisesTest, M8_APrepareThatWaitedInALineDoesNotOvertakeEarlierWrites) {
+  const state::PrepareRequest next{.name = "two", .changes = {{set_data("/a", "promised")}}, .contents = {Zxid()}};
+  ask({of_session(8, set_data("/a", "first")), of_session(7, set_data("/a", "second")), of_session(8, next)});
+  ask({of_session(7, decide(false))});
+  EXPECT_EQ(data("/a"), "second");
+  EXPECT_TRUE(service.exists("/txn/held/two"));
+  EXPECT_EQ(proposer.figures().held, 0u);
+}
+
+TEST_F(ProposerPromisesTest, M8_WhatADecisionReleasesWaitsForCapacity) {
+  for (int64_t session = 1; session <= 20; ++session) ask({of_local_session(session, set_data("/a", "waited"))});
+  take_own(ForwardKind::request, {.replica = kSelf, .incarnation = 1, .number = 1}, of_session(0, decide(false)));
+  EXPECT_EQ(proposer.figures().in_flight, options.transactions_in_flight_max);
+  settle();
+  EXPECT_EQ(service.stat("/a", {})->version, 20);
+}
+
 TEST_F(ProposerPromisesTest, TheNextMasterKeepsThemToo) {
   proposer.end();
   begin(3);

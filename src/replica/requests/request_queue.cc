@@ -1,8 +1,6 @@
 #include "replica/requests/request_queue.h"
 
-#include <iterator>
 #include <utility>
-#include <variant>
 
 #include "base/assert.h"
 
@@ -14,38 +12,26 @@ void RequestQueue::clear() {
   holds_.clear();
 }
 
-bool RequestQueue::arrive(TakenRequest& taken, Priority priority, bool has_capacity, bool is_catching_up) {
-  CONCLAVE_ASSERT((priority == Priority::client) == (taken.tag.number != 0));
-  taken.arrival = ++arrivals_;
-  if (priority == Priority::client) {
-    if (has_capacity && ready_.empty()) return true;
-    ready_.push_back(std::move(taken));
-    return false;
-  }
-  if (priority == Priority::immediate || has_capacity) return true;
-  if (priority == Priority::upkeep && !unfinished_ && !is_catching_up) return true;
-  put_back(std::move(taken));
-  return false;
+bool RequestQueue::is_next(Priority priority) const {
+  if (priority == Priority::immediate) return true;
+  return !unfinished_ && (ready_.empty() || priority < ready_.begin()->first.priority);
+}
+
+void RequestQueue::push(TakenRequest&& taken) {
+  CONCLAVE_ASSERT(taken.arrival != 0 && taken.arrival <= arrivals_);
+  const Place place{taken.tag.number == 0 ? Priority::master : Priority::client, taken.arrival};
+  const size_t before = ready_.size();
+  ready_.emplace_hint(ready_.end(), place, std::move(taken));
+  CONCLAVE_ASSERT(ready_.size() == before + 1);
+}
+
+void RequestQueue::push_all(std::deque<TakenRequest> requests) {
+  for (TakenRequest& taken : requests) push(std::move(taken));
 }
 
 TakenRequest RequestQueue::pop() {
   CONCLAVE_ASSERT(any_ready() && !unfinished_);
-  TakenRequest first = std::move(ready_.front());
-  ready_.pop_front();
-  return first;
-}
-
-void RequestQueue::put_back(TakenRequest&& taken) {
-  ready_.push_front(std::move(taken));
-}
-
-void RequestQueue::put_back(std::deque<TakenRequest> requests) {
-  ready_.insert(ready_.begin(), std::make_move_iterator(requests.begin()), std::make_move_iterator(requests.end()));
-}
-
-bool RequestQueue::has_own_keys_request() const {
-  return !ready_.empty() && ready_.front().tag.number == 0 &&
-         std::holds_alternative<state::KeysRequest>(ready_.front().get().body);
+  return std::move(ready_.extract(ready_.begin()).mapped());
 }
 
 void RequestQueue::suspend(TakenRequest&& taken) {
@@ -62,7 +48,7 @@ bool RequestQueue::release(uint64_t ticket, std::function<void()>& evaluated) {
   std::deque<TakenRequest> released = holds_.release(ticket);
   if (released.empty()) return false;
   released.front().evaluated = std::move(evaluated);
-  put_back(std::move(released));
+  push_all(std::move(released));
   return true;
 }
 
@@ -71,7 +57,7 @@ std::optional<TakenRequest> RequestQueue::pop_overdue(Instant then) {
   if (waited.empty()) return std::nullopt;
   TakenRequest overdue = std::move(waited.front());
   waited.pop_front();
-  put_back(std::move(waited));
+  push_all(std::move(waited));
   return overdue;
 }
 

@@ -1,9 +1,12 @@
 // Every request that waits at the master is here, and this class alone decides which one is evaluated next. Loop
 // thread only.
 //
-//   M8  Requests are evaluated in this order. First, a request whose evaluation is unfinished continues. Then come the
-//       master's own requests and those that were held, the latest first. Then come the clients' requests in their
-//       order of arrival.
+//   M8  Requests are evaluated in this order:
+//       1. A request whose evaluation is unfinished continues.
+//       2. The master's own requests follow in their order of arrival, so that no client returns to what has expired.
+//       3. The clients' requests follow in their order of arrival. One that was held keeps its place, so a later
+//          request, such as the next Prepare, cannot take what it has waited for.
+//       Only Priority::immediate is exempt. A sync is no request in this sense: it only waits for a read barrier.
 //
 // Holds has the rules for requests that may not be carried out yet (M5 to M7).
 #pragma once
@@ -11,6 +14,7 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -25,9 +29,6 @@ enum class Priority : uint8_t {
   // It never waits, and an unfinished multi starts over after it. This is for rare requests that depend on their place
   // in the log: the start of an epoch, /zookeeper/config, and the next part of the end of a session.
   immediate,
-  // It waits only for an unfinished request.
-  upkeep,
-  // It waits for capacity, but goes before the clients, so that none of them can return to what has expired.
   master,
   client,
 };
@@ -38,15 +39,16 @@ class RequestQueue {
 
   void clear();
 
-  // Numbers a new request. Returns true if the caller is to evaluate it now; otherwise the queue has taken it.
-  bool arrive(TakenRequest& taken, Priority priority, bool has_capacity, bool is_catching_up);
+  // Gives a new request its place in the order.
+  void admit(TakenRequest& taken) { taken.arrival = ++arrivals_; }
+  // Whether no waiting request goes before a new one of this priority. That one need not be pushed then.
+  bool is_next(Priority priority) const;
+  // Puts a request at its place. REQUIRES: it was admitted.
+  void push(TakenRequest&& taken);
   // Removes the request that is next. REQUIRES: any_ready(), and none is unfinished.
   TakenRequest pop();
   bool any_ready() const { return !ready_.empty(); }
-  // Returns a request whose evaluation has not begun to its place.
-  void put_back(TakenRequest&& taken);
-  // Whether one of the master's own requests to the keyspace is next.
-  bool has_own_keys_request() const;
+  bool has_own_requests() const { return any_ready() && ready_.begin()->first.priority == Priority::master; }
 
   // Keeps the request until resume(). The evaluator points to its operations, which a move leaves in place.
   void suspend(TakenRequest&& taken);
@@ -65,34 +67,37 @@ class RequestQueue {
   // Takes `evaluated`, as in ReplicaPort::release(), and returns true, unless nothing is held under the ticket.
   bool release(uint64_t ticket, std::function<void()>& evaluated);
   // Releases what waited for the nodes that the transaction deletes.
-  template <class Evaluate>
-  void on_proposed(const state::Transaction& txn, Evaluate evaluate) {
-    if (!holds_.any_until_gone()) return;
-    std::deque<TakenRequest> waited = holds_.deleted_by(txn);
-    for (; !waited.empty() && !unfinished_; waited.pop_front()) evaluate(std::move(waited.front()));
-    put_back(std::move(waited));
+  void on_proposed(const state::Transaction& txn) {
+    if (holds_.any_until_gone()) push_all(holds_.deleted_by(txn));
   }
   // Removes and returns one request that has waited for a node since `then` or earlier.
   std::optional<TakenRequest> pop_overdue(Instant then);
-  // If the transaction was a part of the end of a session, `evaluate` gets the request that ends more of it.
+  // If the transaction was a part of the end of a session, `evaluate` gets the request that ends more of it, which
+  // is immediate.
   template <class Evaluate>
   void on_applied(Zxid zxid, Evaluate evaluate) {
     auto ending = holds_.part_applied(zxid);
     if (!ending) return;
     const SessionId session = ending->close.get().session;
     evaluate(std::move(ending->close));
-    if (!holds_.wait_on(session, ending->behind)) put_back(std::move(ending->behind));
+    if (!holds_.wait_on(session, ending->behind)) push_all(std::move(ending->behind));
   }
 
   size_t backlog() const { return ready_.size() + (unfinished_ ? 1 : 0); }
   size_t held() const { return holds_.size(); }
 
  private:
-  void put_back(std::deque<TakenRequest> requests);
+  struct Place {
+    Priority priority;
+    uint64_t arrival;
+    friend auto operator<=>(const Place&, const Place&) = default;
+  };
+
+  void push_all(std::deque<TakenRequest> requests);
 
   uint64_t arrivals_ = 0;
   std::optional<TakenRequest> unfinished_;
-  std::deque<TakenRequest> ready_;
+  std::map<Place, TakenRequest> ready_;
   Holds holds_;
 };
 
