@@ -119,7 +119,7 @@ void Loop::run() {
 
 int Loop::timeout_us() {
   if (!tasks_.empty() || remote_ || stopping_ || !flushers_.empty() || !patient_flushers_.empty()) return 0;
-  if (has_left_tasks()) return 0;
+  if (has_left_tasks() || !with_input_.empty()) return 0;
   auto next = timers_.next();
   if (const auto urgent = urgent_timers_.next(); urgent && (!next || *urgent < *next)) next = urgent;
   if (!next) return -1;
@@ -139,6 +139,7 @@ void Loop::wait() {
     return;
   }
   ready_.clear();
+  for (Watcher* const watcher : with_input_) ready_.push_back({watcher, EPOLLIN});
   if (count == kEventsMax) {
     for (Watcher* const watcher : always_served_) ready_.push_back({watcher, EPOLLIN | EPOLLOUT});
   }
@@ -205,9 +206,16 @@ size_t Loop::receive_together(size_t i) {
     calls_.receive(fd, buffer(calls_.size()), kSmallBytes);
   }
   const std::span<const ssize_t> received = calls_.run();
+  // Little input can cause much work, for example a TLS handshake or a compressed request.
+  const Instant until = clock_.now() + kInputTime;
   for (size_t call = 0; call < received.size(); ++call) {
     Watcher* const watcher = ready_[places[call]].watcher;
     if (watcher == nullptr) continue;
+    if (call > 0 && received[call] > 0 && watcher->may_wait() && clock_.now() >= until) {
+      has_left_input_ = true;
+      watcher->keep_received(BytesView(buffer(call), static_cast<size_t>(received[call])));
+      continue;
+    }
     watcher->served_in_ = turn_;
     watcher->on_received(received[call], buffer(call));
   }
@@ -317,6 +325,12 @@ void Loop::unwatch(int fd, Watcher* watcher) {
   for (Ready& one : ready_) {
     if (one.watcher == watcher) one.watcher = nullptr;
   }
+  set_has_input(watcher, false);
+}
+
+void Loop::set_has_input(Watcher* watcher, bool has_input) {
+  std::erase(with_input_, watcher);
+  if (has_input) with_input_.push_back(watcher);
 }
 
 void Loop::set_always_served(Watcher* watcher, bool is_served) {

@@ -41,6 +41,9 @@ class Watcher {
   virtual int receives_from(uint32_t /*epoll_events*/) const { return -1; }
   // What recv() returned, or minus its errno. There was room for Loop::kSmallBytes; valid during the call.
   virtual void on_received(ssize_t /*n*/, const char* /*bytes*/) {}
+  // This is called instead of on_received() if the input may wait and the turn has no time left. The watcher copies the
+  // bytes, and handles them in on_ready() (Loop::set_has_input).
+  virtual void keep_received(BytesView /*bytes*/) {}
   // True: its input may wait for a later turn.
   virtual bool may_wait() const { return false; }
 
@@ -120,6 +123,8 @@ class Loop final : public env::Executor {
 
   // While more sockets are ready than a turn hears of, such a watcher is tried in every turn, ready or not.
   void set_always_served(Watcher* watcher, bool is_served);
+  // Such a watcher has input in a buffer of its own, and is ready whatever its descriptor says. unwatch() ends that.
+  void set_has_input(Watcher* watcher, bool has_input);
   // False: this turn has read enough.
   bool has_time_for_input() const { return clock_.now() < input_until_; }
 
@@ -175,6 +180,7 @@ class Loop final : public env::Executor {
   };
   std::vector<Ready> ready_;  // the batch being dispatched
   std::vector<Watcher*> always_served_;
+  std::vector<Watcher*> with_input_;
   uint64_t turn_ = 0;
   int64_t charged_ns_ = 0;
   Instant input_until_{0};

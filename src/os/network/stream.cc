@@ -9,6 +9,7 @@
 #include <sys/uio.h>
 #include <utility>
 
+#include "base/assert.h"
 #include "os/error.h"
 
 namespace conclave::os {
@@ -149,6 +150,7 @@ void TcpStream::update_watch() {
     });
   }
   watched_ = wanted;
+  if (!kept_.empty()) loop_.set_has_input(this, watched_ && reads());
   if (priority_ == env::Priority::peer) loop_.set_always_served(this, watched_.has_value());
 }
 
@@ -174,6 +176,11 @@ void TcpStream::read_now() {
 }
 
 void TcpStream::read_some() {
+  if (!kept_.empty()) {
+    loop_.set_has_input(this, false);
+    const Bytes kept = std::exchange(kept_, {});
+    return on_received(std::ssize(kept), kept.data());
+  }
   const size_t full = may_wait() ? kClientReadBytes : Loop::kReadBufferBytes;
   for (size_t read = 0; read < kReadsPerTurnMax * Loop::kReadBufferBytes; read += full) {
     if (read > 0 && priority_ != env::Priority::normal && !loop_.has_time_for_input()) return;
@@ -186,11 +193,17 @@ void TcpStream::read_some() {
 
 int TcpStream::receives_from(uint32_t events) const {
   const bool only_reads = events == EPOLLIN && state_ == State::open && !paused_ && handler_ != nullptr;
-  return only_reads && receives_little_ ? fd_.get() : -1;
+  return only_reads && receives_little_ && kept_.empty() ? fd_.get() : -1;
 }
 
 void TcpStream::on_received(ssize_t n, const char* bytes) {
   if (took_in(n, bytes, Loop::kSmallBytes) && (!may_wait() || loop_.has_time_for_input())) read_some();
+}
+
+void TcpStream::keep_received(BytesView bytes) {
+  CONCLAVE_ASSERT(kept_.empty());
+  kept_ = bytes;
+  loop_.set_has_input(this, reads());
 }
 
 // `n` as SocketCalls has it. True: there may be more to read.

@@ -64,6 +64,7 @@ class TcpStream final : public env::Stream, private Watcher, private Flusher, pr
   void on_ready(uint32_t events) override;
   int receives_from(uint32_t events) const override;
   void on_received(ssize_t n, const char* bytes) override;
+  void keep_received(BytesView bytes) override;
   bool may_wait() const override { return priority_ == env::Priority::client; }
   bool describe(Sending* sending) override;
   void on_sent(const Sending& sending, ssize_t n) override;
@@ -99,6 +100,7 @@ class TcpStream final : public env::Stream, private Watcher, private Flusher, pr
   bool receives_little_ = false;     // as far as the last time tells
   std::optional<uint32_t> watched_;  // epoll events, if watched
   std::optional<Error> lost_;        // why it closed, if there was no handler to tell
+  Bytes kept_;                       // It was received, and comes before what is in the socket.
   NewcomerEntry newcomer_;
   bool retries_ = false;
   env::TimerId linger_ = 0;
