@@ -258,6 +258,7 @@ void LeaseCalls::list(const CallPtr& call) {
   }
   cell_.ask(encode(keys::Request{call->caller(), keys::ListLeasesRequest{}}), [this, call](const Cell::Answer& answer) {
     if (const api::Status status = status_of(answer); !status.ok()) return call->finish(status);
+    cell_.context().executor.jobs().charge(answer->leases.size() * cost::kItem);
     api::LeasesResponse response{.header = cell_.header(answer->revision)};
     for (const int64_t id : answer->leases) response.leases.push_back({id});
     call->reply(response);

@@ -233,6 +233,7 @@ Planner::Planned Planner::plan(const ListLeasesRequest&) {
     by_time.emplace_back(context_.clock == nullptr ? 0 : context_.clock->seconds_left(lease), lease);
   }
   std::ranges::sort(by_time);
+  context_.budget->spend(by_time.size() * 2 * cost::kItem);
   Verdict verdict{.revision = overlay_.revision()};
   for (const auto& [left, lease] : by_time) verdict.leases.push_back(lease);
   return std::unexpected(std::move(verdict));
