@@ -55,6 +55,7 @@ void Keyspace::clear(Discarded& discarded) {
   discarded.take(keys_, [](Key* key, Discarded&) { free_key(key); });
   names_.clear(discarded);
   census_.clear();
+  page_marks_.clear();
   discarded.take(history_);
   deleted_before_.clear();
   partial_.reset();
@@ -247,6 +248,7 @@ Version* Keyspace::add_version(Key* key, const Entry& entry, uint32_t place) {
   }
   key->newest = make_version(key, entry, place, values_);
   census_.written(*key->newest);
+  page_marks_.on_written(key->newest->mod_revision);
   bytes_ += version_bytes(*key->newest);
   if (!key->newest->is_deletion()) {
     live_digest_ += key->newest->put().digest;

@@ -26,6 +26,7 @@
 #include "base/work/discarded.h"
 #include "state/keys/census.h"
 #include "state/keys/fact.h"
+#include "state/keys/page_marks.h"
 #include "state/keys/pin.h"
 #include "state/keys/store/name_index.h"
 #include "state/keys/store/unwritten.h"
@@ -159,6 +160,7 @@ class Keyspace {
   friend class Cursor;
   friend class LeaseWalk;
   friend class Loader;
+  friend class Range;
   friend class Scan;
   friend class Scrub;
   friend class StretchWalk;
@@ -229,6 +231,7 @@ class Keyspace {
   Index keys_;
   NameIndex names_;
   Census census_{keys_};
+  mutable PageMarks page_marks_;  // It is a cache, which reads fill.
   std::deque<Change> history_;
   uint64_t swept_ = 0;       // the position of history_.front()
   uint64_t first_kept_ = 0;  // the position of the compacted revision

@@ -68,7 +68,8 @@ size_t Range::scratch_bytes() const {
 bool Range::prepare(Budget& budget, size_t* looked_at, Versions* selected) {
   if (has_selected_) return counting_ == nullptr || count(budget, looked_at);
   const bool is_complete = scan_.advance(budget, looked_at, [&](const Version& version) {
-    ++response_->count;
+    if (response_->count++ == 0) first_ = version.key;
+    next_ = version.key;
     if (request_.count_only || !passes_filters(version, request_)) return !has_enough();
     ++matches_;
     if (sorted_ != nullptr) {
@@ -83,7 +84,14 @@ bool Range::prepare(Budget& budget, size_t* looked_at, Versions* selected) {
   response_->more = matches_ > limit_;
   has_selected_ = true;
   if (response_->count == 0 || !has_enough() || span_of(request_).is_one_key()) return true;
-  response_->count = 0;
+  passed_ = response_->count - 1;
+  const auto known =
+      is_page() ? keyspace_.page_marks_.find(moment_.revision, {first_->name(), request_.range_end}) : std::nullopt;
+  response_->count = known.value_or(0);
+  if (known) {
+    mark_next_page();
+    return true;
+  }
   counting_ = std::make_unique<StretchWalk>(keyspace_, span_of(request_));
   return count(budget, looked_at);
 }
@@ -117,7 +125,16 @@ bool Range::count(Budget& budget, size_t* looked_at) {
   };
   if (!counting_->advance(budget, looked_at, add_stretch, add_key)) return false;
   counting_.reset();
+  if (is_page()) mark_next_page();
   return true;
+}
+
+bool Range::is_page() const {
+  return !request_.count_only && moment_.writes == Moment().writes && moment_.revision <= keyspace_.revision();
+}
+
+void Range::mark_next_page() {
+  keyspace_.page_marks_.add(moment_.revision, {next_->name(), request_.range_end}, response_->count - passed_);
 }
 
 bool Range::read(Budget& budget, Visit visit) {

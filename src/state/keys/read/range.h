@@ -40,7 +40,10 @@ class Range final : public Selection {
 
   bool has_enough() const { return request_.count_only || (sorted_ == nullptr && matches_ > limit_); }
   void sort_in(const Version& version, Budget& budget, size_t* looked_at);
+  // Whether the response is a page of a list at a fixed revision, whose count can be remembered.
+  bool is_page() const;
   bool count(Budget& budget, size_t* looked_at);
+  void mark_next_page();
 
   const Keyspace& keyspace_;
   const RangeRequest& request_;
@@ -50,6 +53,10 @@ class Range final : public Selection {
   Scan scan_;
   std::unique_ptr<Sorted> sorted_;         // null: in the order of keys
   std::unique_ptr<StretchWalk> counting_;  // null: the count is not due, or is complete
+  // Of a page: its first key, the first one after it, and the number of keys in between, with the first one.
+  const Key* first_ = nullptr;
+  const Key* next_ = nullptr;
+  int64_t passed_ = 0;
   bool has_selected_ = false;
   size_t matches_ = 0;  // keys that have passed the filters
   size_t read_ = 0;     // in this pass

@@ -37,6 +37,50 @@ TEST(StretchWalk, TheCountOfAPageAtAnOldRevisionCostsNeitherAllKeysNorAllChanges
   EXPECT_LT(looked_at, 1500U);
 }
 
+// Returns the count of the response, and moves the request on to the next page.
+int64_t read_page(const Keyspace& keyspace, RangeRequest& request, int64_t revision, size_t* looked_at) {
+  RangeResponse response;
+  Range range(keyspace, request, {.revision = revision}, &response);
+  for (Budget budget(1000); !range.prepare(budget, looked_at);) budget = Budget(1000);
+  Bytes last;
+  Budget all = Budget::unlimited();
+  range.read(all, [&](const Entry& entry) { last = entry.key; });
+  request.key = last + '\0';
+  return response.count;
+}
+
+TEST(PageMarks, TheLaterPagesOfAListDoNotCountTheRestAgain) {
+  BusyKeyspace busy;
+  RangeRequest request{.key = "a", .range_end = "b", .limit = 100};
+  size_t looked_at = 0;
+  for (int64_t left = 30'000; left > 0; left -= 100) {
+    ASSERT_EQ(read_page(busy.master.keyspace, request, busy.old, &looked_at), left);
+    busy.master.run(txn(put(key('a', 59'999 - static_cast<uint64_t>(left)))));
+  }
+  EXPECT_LT(looked_at, 33'000U);
+}
+
+TEST(PageMarks, AnotherRevisionOrEndHasItsOwnCount) {
+  const BusyKeyspace busy;
+  const Keyspace& keyspace = busy.master.keyspace;
+  RangeRequest request{.key = key('a', 10), .range_end = "b", .limit = 10};
+  size_t looked_at = 0;
+  ASSERT_EQ(read_page(keyspace, request, busy.old, &looked_at), 29'995);
+  RangeRequest later = request, shorter = request;
+  shorter.range_end = key('a', 1000);
+  EXPECT_EQ(read_page(keyspace, later, keyspace.revision(), &looked_at), 29'985 + 99);
+  EXPECT_EQ(read_page(keyspace, shorter, busy.old, &looked_at), 485);
+}
+
+TEST(PageMarks, AWriteAtAMarkedRevisionEndsTheMarks) {
+  PageMarks marks;
+  marks.add(5, {"a", "b"}, 7);
+  marks.on_written(6);
+  EXPECT_EQ(marks.find(5, {"a", "b"}), 7);
+  marks.on_written(5);
+  EXPECT_EQ(marks.find(5, {"a", "b"}), std::nullopt);
+}
+
 TEST(StretchWalk, ASearchLooksOnlyAtStretchesThatChanged) {
   BusyKeyspace busy;
   const int64_t first = busy.master.run(txn(put(key('a', 20'000)))).revision;
