@@ -259,7 +259,10 @@ TEST_F(HelloTest, CH_26_CredentialsGiveTheRightsOfTheirPrincipal) {
   owner.make(2, "/acl/alice", "digest:alice:aYXlLOpEooaV1cRAvUL1fp9Qt7E=\n");
   wire::Call create = TestClient::open_call(3, "/private", kRead, wire::Open::MUST);
   create.mutable_open()->mutable_acl()->set_read("alice");
-  EXPECT_EQ(owner.call(create).code(), wire::PERMISSION_DENIED) << "made, and not the maker's to read";
+  EXPECT_EQ(owner.call(create).code(), wire::PERMISSION_DENIED) << "the creator may not read it";
+  EXPECT_FALSE(exists("/private")) << "a refusal leaves no node";
+  create.mutable_open()->set_mode(wire::MODE_WRITE);
+  EXPECT_EQ(owner.call(create).code(), wire::OK);
 
   wire::Hello hello;
   hello.add_credentials()->set_scheme("digest");
@@ -269,6 +272,20 @@ TEST_F(HelloTest, CH_26_CredentialsGiveTheRightsOfTheirPrincipal) {
   ASSERT_TRUE(alice.welcomed());
   EXPECT_EQ(alice.open(1, "/private", kRead).code(), wire::OK);
   EXPECT_EQ(owner.open(4, "/private", kRead).code(), wire::PERMISSION_DENIED);
+}
+
+TEST_F(HelloTest, AnOpenThatAnInheritedAclRefusesLeavesNoNode) {
+  lead();
+  TestClient one = client();
+  wire::Call directory = TestClient::open_call(1, "/drop", wire::MODE_WRITE, wire::Open::MUST);
+  directory.mutable_open()->set_directory(true);
+  directory.mutable_open()->mutable_acl()->set_read("nobody");
+  ASSERT_EQ(one.call(directory).code(), wire::OK);
+  EXPECT_EQ(one.call(TestClient::open_call(2, "/drop/f", kReadWrite, wire::Open::IF_MISSING)).code(),
+            wire::PERMISSION_DENIED);
+  EXPECT_FALSE(exists("/drop/f"));
+  EXPECT_TRUE(
+      one.call(TestClient::open_call(3, "/drop/f", wire::MODE_WRITE, wire::Open::IF_MISSING)).opened().created());
 }
 
 TEST_F(HelloTest, CH_26_CredentialsThatMakeNoSenseAreRefused) {

@@ -50,6 +50,9 @@ struct CreateRequest {
   int64_t ttl_ms = 0;  // NodeKind::ttl only
   bool data_is_null = false;
   bool inherit_acl = false;  // the parent's ACL instead of `acl`, which then stays empty (CH-25)
+  // The creation is refused unless the new ACL gives its creator all of these permissions. It is not encoded, so it has
+  // no effect if the request is forwarded.
+  uint8_t creator_needs = 0;
 };
 struct DeleteRequest {
   std::string path;

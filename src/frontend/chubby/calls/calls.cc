@@ -37,7 +37,8 @@ bool Calls::is_decision(const Asked& asked) {
 }
 
 void Calls::begin_or_defer(const AskedPtr& asked) {
-  if (may_change(asked->call) && !requests_.is_settled(asked->session)) return defer(asked);
+  // A decision never waits, because the unsettled request may be waiting for it.
+  if (may_change(asked->call) && !requests_.is_settled(asked->session) && !is_decision(*asked)) return defer(asked);
   begin(asked);
 }
 
@@ -57,6 +58,17 @@ void Calls::go_on(SessionId session) {
   }
 }
 
+// The write of a transaction record is known as a decision only once its handle has been reopened.
+void Calls::begin_deferred_decisions(SessionId session) {
+  const auto deferred = deferred_.find(session);
+  if (deferred == deferred_.end()) return;
+  std::erase_if(deferred->second, [this](const AskedPtr& asked) {
+    if (!is_decision(*asked)) return false;
+    begin(asked);
+    return true;
+  });
+}
+
 void Calls::cancel(SessionId session, uint64_t number) {
   if (throttle_.cancel(session, number)) return replies_.answer(session, number, wire::CANCELLED);
   const auto is_cancelled = [number](const AskedPtr& asked) {
@@ -64,7 +76,7 @@ void Calls::cancel(SessionId session, uint64_t number) {
   };
   size_t erased = 0;
   if (const auto at = deferred_.find(session); at != deferred_.end()) erased += std::erase_if(at->second, is_cancelled);
-  if (const auto at = reopening_.find(session); at != reopening_.end()) {
+  if (const auto at = long_calls_.find(session); at != long_calls_.end()) {
     erased += std::erase_if(at->second.calls, is_cancelled);
   }
   if (erased > 0) return replies_.answer(session, number, wire::CANCELLED);
@@ -72,31 +84,40 @@ void Calls::cancel(SessionId session, uint64_t number) {
 }
 
 void Calls::begin(const AskedPtr& asked) {
-  if (const auto at = reopening_.find(asked->session); at != reopening_.end()) return at->second.calls.push_back(asked);
+  if (const auto at = long_calls_.find(asked->session); at != long_calls_.end())
+    return at->second.calls.push_back(asked);
   dispatch(asked);
 }
 
-void Calls::reopen(const AskedPtr& asked) {
-  wire::Reply reply;
-  if (executor_.jobs().within_turn([&](Budget& budget) { return handle_calls_.reopen(*asked, &reply, budget); }))
-    return;
-  reopening_[asked->session] = {.calls = {asked}, .reply = std::move(reply)};
+void Calls::begin_long_call(const AskedPtr& asked) {
+  LongCall so_far;
+  if (executor_.jobs().within_turn([&](Budget& budget) { return step(asked, so_far, budget); })) return;
+  so_far.calls.push_back(asked);
+  long_calls_[asked->session] = std::move(so_far);
   job_.wake();
 }
 
-env::Progress Calls::go_on_reopening(Budget& budget) {
-  for (; !reopening_.empty() && !budget.is_spent(); budget.spend(kSubmitCost)) {
-    auto& [session, reopening] = *reopening_.begin();
-    if (reopening.calls.empty() || !sessions_.contains(session)) {
-      reopening_.erase(reopening_.begin());
+bool Calls::step(const AskedPtr& asked, LongCall& so_far, Budget& budget) {
+  return asked->call.has_reopen() ? handle_calls_.reopen(*asked, &so_far.reopened, budget)
+                                  : promise_calls_.prepare(asked, &so_far.prepared, budget);
+}
+
+env::Progress Calls::continue_long_calls(Budget& budget) {
+  for (; !long_calls_.empty() && !budget.is_spent(); budget.spend(kSubmitCost)) {
+    auto& [session, so_far] = *long_calls_.begin();
+    if (so_far.calls.empty() || !sessions_.contains(session)) {
+      long_calls_.erase(long_calls_.begin());
       continue;
     }
-    const AskedPtr asked = reopening.calls.front();
-    if (asked->call.has_reopen() && !handle_calls_.reopen(*asked, &reopening.reply, budget)) break;
-    reopening.calls.pop_front();
-    if (!asked->call.has_reopen()) dispatch(asked);
+    const AskedPtr asked = so_far.calls.front();
+    const bool is_long = asked->call.has_reopen() || asked->call.has_prepare();
+    if (is_long && !step(asked, so_far, budget)) break;
+    so_far.calls.pop_front();
+    so_far.prepared = {};
+    if (asked->call.has_reopen()) begin_deferred_decisions(session);
+    if (!is_long) dispatch(asked);
   }
-  return env::done_if(reopening_.empty());
+  return env::done_if(long_calls_.empty());
 }
 
 void Calls::dispatch(const AskedPtr& asked) {
@@ -104,7 +125,8 @@ void Calls::dispatch(const AskedPtr& asked) {
     case wire::Call::kOpen:
       return open_calls_.open(asked);
     case wire::Call::kReopen:
-      return reopen(asked);
+    case wire::Call::kPrepare:
+      return begin_long_call(asked);
     case wire::Call::kClose:
       return handle_calls_.close(asked);
     case wire::Call::kGetContents:
@@ -135,8 +157,6 @@ void Calls::dispatch(const AskedPtr& asked) {
       return session_calls_.end(asked);
     case wire::Call::kListSessions:
       return session_calls_.list(asked);
-    case wire::Call::kPrepare:
-      return promise_calls_.prepare(asked);
     case wire::Call::kDecide:
       return promise_calls_.decide(asked);
     case wire::Call::kListPromises:

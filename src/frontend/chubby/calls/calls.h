@@ -35,10 +35,12 @@ class Calls : private Parts {
   Throttle& throttle() { return throttle_; }
 
  private:
-  // A Reopen that takes several turns, and the calls that its session has sent since.
-  struct Reopening {
+  // A Reopen or Prepare that takes several turns, and the calls that its session has sent since.
+  struct LongCall {
     std::deque<AskedPtr> calls;
-    wire::Reply reply;  // to the first of them, so far
+    // The part of the first call that is done.
+    wire::Reply reopened = {};
+    state::PrepareRequest prepared = {};
   };
 
   bool is_decision(const Asked& asked);
@@ -48,8 +50,11 @@ class Calls : private Parts {
   // Until it is known what became of all that the session asked for under former masterships.
   void defer(const AskedPtr& asked);
   void go_on(SessionId session);
-  void reopen(const AskedPtr& asked);
-  env::Progress go_on_reopening(Budget& budget);
+  void begin_deferred_decisions(SessionId session);
+  void begin_long_call(const AskedPtr& asked);
+  // Returns true when the call is answered or proposed.
+  bool step(const AskedPtr& asked, LongCall& so_far, Budget& budget);
+  env::Progress continue_long_calls(Budget& budget);
 
   Admission admission_{executor_.memory(), settings_.limits};
   Locks locks_{*this};
@@ -60,8 +65,9 @@ class Calls : private Parts {
   PromiseCalls promise_calls_{*this};
   Throttle throttle_{*this, [this](const AskedPtr& asked) { begin_or_defer(asked); }};
   absl::btree_map<SessionId, std::deque<AskedPtr>> deferred_;  // in their order
-  std::map<SessionId, Reopening> reopening_;
-  env::Job job_{executor_, "reopening handles", [this](Budget& budget) { return go_on_reopening(budget); }};
+  std::map<SessionId, LongCall> long_calls_;
+  env::Job job_{executor_, "reading long lock service calls",
+                [this](Budget& budget) { return continue_long_calls(budget); }};
 };
 
 }  // namespace conclave::frontend::chubby

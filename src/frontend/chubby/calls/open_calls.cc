@@ -34,6 +34,12 @@ state::NodeKind kind_of(const wire::Open& open) {
   return open.ephemeral() ? state::NodeKind::open_file : state::NodeKind::file;
 }
 
+uint8_t permissions_for(uint32_t mode) {
+  const auto needs = [mode](wire::Mode one, uint32_t permission) { return (mode & one) != 0 ? permission : 0; };
+  return static_cast<uint8_t>(needs(wire::MODE_READ, state::kRead) | needs(wire::MODE_WRITE, state::kWrite) |
+                              needs(wire::MODE_CHANGE_ACL, state::kAdmin));
+}
+
 }  // namespace
 
 void OpenCalls::open(const AskedPtr& asked) {
@@ -110,6 +116,7 @@ void OpenCalls::create(const AskedPtr& asked) {
   const wire::Open& open = asked->call.open();
   state::CreateRequest create{.path = open.path(), .data = open.contents()};
   create.kind = kind_of(open);
+  create.creator_needs = permissions_for(open.mode());
   if (open.has_acl()) {
     create.acl = to_acl(open.acl());
   } else {
@@ -162,7 +169,7 @@ void OpenCalls::opened(const Asked& asked, Zxid instance, bool created) {
     if (handle.counted) reaper_.review(handle.path, instance);
     return;
   }
-  if (const wire::Code refused = add(asked.session, handle, *acl); refused != wire::OK) {
+  if (const wire::Code refused = add(asked.session, handle, created ? nullptr : &*acl); refused != wire::OK) {
     if (handle.counted) reaper_.review(handle.path, instance);  // made, and nobody has it open
     return replies_.answer(asked, refused);
   }
@@ -184,12 +191,13 @@ void OpenCalls::opened(const Asked& asked, Zxid instance, bool created) {
   replies_.answer(asked, std::move(reply));
 }
 
-// CH-52: access is checked on Open. The calls check again, since lists may change while the handle is open.
-wire::Code OpenCalls::add(SessionId id, const Handle& handle, const state::Acl& acl) {
+// CH-52: access is checked on Open. The calls check again, since lists may change while the handle is open. A creator
+// was checked with its request, and a refusal here would leave the node behind.
+wire::Code OpenCalls::add(SessionId id, const Handle& handle, const state::Acl* acl) {
   const auto session = sessions_.find(id);
   if (session == sessions_.end()) return wire::NOT_OPEN;  // it has ended, and nobody is answered
   const auto lacks = [&](wire::Mode mode, uint32_t right) {
-    return handle.may(mode) && !state().permitted(acl, right, session->second.identities);
+    return acl != nullptr && handle.may(mode) && !state().permitted(*acl, right, session->second.identities);
   };
   if (lacks(wire::MODE_READ, state::kRead) || lacks(wire::MODE_WRITE, state::kWrite) ||
       lacks(wire::MODE_CHANGE_ACL, state::kAdmin)) {

@@ -24,7 +24,8 @@ class OpenCalls : private Parts {
   bool parent_is_gone(const wire::Open& open) const;
   bool waits_for_reaping(const AskedPtr& asked, const state::NodeView& node, Step again);
   void opened(const Asked& asked, Zxid instance, bool created);
-  wire::Code add(SessionId id, const Handle& handle, const state::Acl& acl);
+  // A null `acl` permits every mode.
+  wire::Code add(SessionId id, const Handle& handle, const state::Acl* acl);
 
   const Locks& locks_;
 };

@@ -57,26 +57,32 @@ wire::Code PromiseCalls::fault_of(const wire::Change& change) const {
   return sets_directory ? wire::NOT_A_FILE : wire::OK;
 }
 
-void PromiseCalls::prepare(const AskedPtr& asked) {
+bool PromiseCalls::prepare(const AskedPtr& asked, state::PrepareRequest* request, Budget& budget) {
   const wire::Prepare& prepare = asked->call.prepare();
-  if (requests_.done_before(*asked) != nullptr) return replies_.answer(*asked, wire::OK);
+  const auto answer = [&](wire::Code code, std::string message) {
+    replies_.answer(*asked, code, std::move(message));
+    return true;
+  };
+  if (requests_.done_before(*asked) != nullptr) return answer(wire::OK, "");
   if (prepare.name().empty() || prepare.name().contains('/') || !state::valid_path("/" + prepare.name())) {
-    return replies_.answer(*asked, wire::BAD_ARGUMENT, "the name of a prepared transaction must be a valid file name");
+    return answer(wire::BAD_ARGUMENT, "the name of a prepared transaction must be a valid file name");
   }
-  if (prepare.changes().empty())
-    return replies_.answer(*asked, wire::BAD_ARGUMENT, "the transaction has no changes to prepare");
-  state::PrepareRequest request{.name = prepare.name(), .changes = {}, .contents = {}};
-  for (const wire::Change& change : prepare.changes()) {
-    if (const wire::Code fault = fault_of(change); fault != wire::OK) {
-      return replies_.answer(*asked, fault, change.path());
-    }
-    request.changes.ops.push_back(op_of(change));
-    request.contents.emplace_back(change.generation());
+  if (prepare.changes().empty()) return answer(wire::BAD_ARGUMENT, "the transaction has no changes to prepare");
+  auto& ops = request->changes.ops;
+  ops.reserve(static_cast<size_t>(prepare.changes_size()));
+  for (; std::ssize(ops) < prepare.changes_size(); budget.spend(cost::kUpdate)) {
+    if (budget.is_spent()) return false;
+    const wire::Change& change = prepare.changes(static_cast<int>(ops.size()));
+    if (const wire::Code fault = fault_of(change); fault != wire::OK) return answer(fault, change.path());
+    ops.push_back(op_of(change));
+    request->contents.emplace_back(change.generation());
   }
-  requests_.propose(asked, std::move(request), std::nullopt, [this, asked](const state::Outcome& outcome) {
+  request->name = prepare.name();
+  requests_.propose(asked, std::move(*request), std::nullopt, [this, asked](const state::Outcome& outcome) {
     if (outcome.code == state::Code::ok) return replies_.answer(*asked, wire::OK);
     refuse(*asked, outcome);
   });
+  return true;
 }
 
 void PromiseCalls::refuse(const Asked& asked, const state::Outcome& outcome) {

@@ -12,7 +12,8 @@ class PromiseCalls : private Parts {
  public:
   explicit PromiseCalls(const Parts& parts) : Parts(parts) {}
 
-  void prepare(const AskedPtr& asked);
+  // Converts more of the changes into `*request`. Returns true when the call is answered or proposed.
+  bool prepare(const AskedPtr& asked, state::PrepareRequest* request, Budget& budget);
   void decide(const AskedPtr& asked);
   void list(const AskedPtr& asked);
 

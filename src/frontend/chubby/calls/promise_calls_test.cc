@@ -67,6 +67,23 @@ TEST_F(PromiseCallsTest, SeveralFilesChangeTogether) {
   EXPECT_THAT(promises(two), ElementsAre());
 }
 
+TEST_F(PromiseCallsTest, ALongPrepareIsReadInSlicesAndKeepsItsPlaceInItsSession) {
+  TestClient one = client();
+  one.make(1, "/a", "1");
+  std::vector<wire::Change> changes{change(wire::Change::SET_CONTENTS, "/a", "2")};
+  for (int n = 0; n < 5000; ++n) changes.push_back(change(wire::Change::CREATE, "/" + std::to_string(n)));
+  const size_t submitted = replica.requests.size();
+  const uint64_t first = one.ask(prepare_call("t", changes), /*run=*/false);
+  EXPECT_EQ(replica.requests.size(), submitted);
+  const uint64_t second = one.ask(prepare_call("u", {change(wire::Change::CREATE, "/b")}), /*run=*/false);
+  const uint64_t write = one.ask(TestClient::set_call(1, "3"));
+  EXPECT_EQ(one.code(first), wire::OK);
+  EXPECT_EQ(one.code(second), wire::OK);
+  EXPECT_FALSE(one.code(write));
+  EXPECT_EQ(one.call(decide_call("u", true)).code(), wire::OK);
+  EXPECT_FALSE(exists("/4999"));
+}
+
 TEST_F(PromiseCallsTest, ADecisionOvertakesWhatWaitsForIt) {
   TestClient one = client();
   one.make(1, "/a", "1");
@@ -107,6 +124,38 @@ TEST_F(PromiseCallsTest, ANewMasterKeepsThePromisesOfTheFormerOne) {
   EXPECT_FALSE(*written);
   EXPECT_EQ(again.call(decide_call("t", false)).code(), wire::OK);
   EXPECT_EQ(*written, state::Code::ok);
+}
+
+// The parameter is the number of handles that are reopened first. Many of them take several turns.
+class DecisionAfterElectionTest : public PromiseCallsTest, public testing::WithParamInterface<uint64_t> {};
+INSTANTIATE_TEST_SUITE_P(Handles, DecisionAfterElectionTest, testing::Values(0, 900));
+
+TEST_P(DecisionAfterElectionTest, TheRecordDoesNotWaitForAWriteFromTheFormerMastership) {
+  TestClient one = client();
+  one.make(1, "/a", "1");
+  one.make_directory(2, "/txn");
+  const std::string path = "/txn/0123456789abcdef01234567";
+  const wire::Opened record = one.make(3, path, "open").opened();
+  wire::Call reopen;
+  for (uint64_t n = 0; n < GetParam(); ++n) {
+    *reopen.mutable_reopen()->add_handles() = one.open(10 + n, "/a").opened().handle();
+  }
+  *reopen.mutable_reopen()->add_handles() = record.handle();
+  ASSERT_EQ(one.call(prepare_call("t", {change(wire::Change::SET_CONTENTS, "/a", "2")})).code(), wire::OK);
+  replica.hold = true;
+  one.ask(TestClient::set_call(1, "3"));
+  fail_over();
+  replica.hold = false;
+  replica.let_go();  // The write now waits for the decision.
+  TestClient again = come_back(one);
+  wire::Call decision = TestClient::set_call(3, "committed");
+  decision.mutable_set_contents()->set_generation(record.stat().content_generation());
+  executor.jobs().set_slice(Duration::micros(20));
+  again.ask(reopen, /*run=*/false);
+  again.ask(decision, /*run=*/false);
+  executor.run();
+  EXPECT_EQ(contents(path), "committed");
+  EXPECT_EQ(contents("/a"), "1");
 }
 
 TEST_F(PromiseCallsTest, ARefusalSaysWhatIsInTheWay) {

@@ -72,9 +72,9 @@ class LoginTest : public ChubbyTest {
     TestClient owner = client();
     owner.make_directory(1, "/acl");
     owner.make(2, "/acl/friends", principals);
-    wire::Call create = TestClient::open_call(3, "/private", kRead, wire::Open::MUST);
+    wire::Call create = TestClient::open_call(3, "/private", kWrite, wire::Open::MUST);
     create.mutable_open()->mutable_acl()->set_read("friends");
-    owner.call(create);
+    ASSERT_EQ(owner.call(create).code(), wire::OK);
   }
   static wire::Code read_private(TestClient& client) { return client.open(1, "/private", kRead).code(); }
 

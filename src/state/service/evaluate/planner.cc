@@ -109,6 +109,10 @@ std::expected<FactBody, Code> Planner::plan(const CreateRequest& op) {
   NodeState child_scratch;
   if (overlay_.find(path, &child_scratch) != nullptr) return refuse(Code::node_exists);
   if (!may_have_children((*parent)->kind)) return refuse(Code::no_children_for_ephemerals);
+  for (const Permission needed : {kRead, kWrite, kAdmin}) {
+    if ((op.creator_needs & needed) == 0 || settings_.skip_acl) continue;
+    if (!acl_permits(*acl, needed, request_.identities, overlay_)) return refuse(Code::no_auth);
+  }
   const auto bytes = static_cast<int64_t>(op.data.size());
   if (const Code code = check_quota(path, bytes, 1); code != Code::ok) return refuse(code);
 
