@@ -81,8 +81,10 @@ class Removal : public std::enable_shared_from_this<Removal> {
  public:
   using Done = std::move_only_function<void(const std::string& name, const CallError* error)>;
 
-  Removal(Run& run, std::string name, bool recursive, Done done)
-      : run_(run), name_(std::move(name)), recursive_(recursive), done_(std::move(done)) {}
+  // Each directory removes one child at a time, and more while `*spare` lasts, which the whole tree shares.
+  Removal(Run& run, std::string name, bool recursive, Done done,
+          std::shared_ptr<size_t> spare = std::make_shared<size_t>(200))
+      : run_(run), name_(std::move(name)), recursive_(recursive), done_(std::move(done)), spare_(std::move(spare)) {}
 
   void start() {
     run_.service().open(name_, {.mode = {.read = recursive_, .write = true}},
@@ -104,15 +106,20 @@ class Removal : public std::enable_shared_from_this<Removal> {
     });
   }
   void next() {
-    if (below_.empty()) return remove();
-    const std::string child = (name_ == "/" ? "" : name_) + "/" + below_.back().name;
-    below_.pop_back();
-    std::make_shared<Removal>(run_, child, true,
-                              [self = shared_from_this()](const std::string& name, const CallError* error) {
-                                if (error == nullptr || is_deleted(error->code)) return self->next();
-                                self->done_(name, error);
-                              })
-        ->start();
+    if (below_.empty() && running_ == 0) return remove();
+    while (!below_.empty() && (running_ == 0 || *spare_ > 0)) {
+      if (running_++ > 0) --*spare_;
+      const std::string child = (name_ == "/" ? "" : name_) + "/" + below_.back().name;
+      below_.pop_back();
+      std::make_shared<Removal>(run_, child, true, std::bind_front(&Removal::on_child, shared_from_this()), spare_)
+          ->start();
+    }
+  }
+  void on_child(const std::string& name, const CallError* error) {
+    if (--running_ > 0) ++*spare_;
+    if (has_failed_) return;
+    has_failed_ = error != nullptr && !is_deleted(error->code);
+    has_failed_ ? done_(name, error) : next();
   }
   void remove() {
     run_.service().remove(handle_, [self = shared_from_this()](const Outcome<void>& removed) {
@@ -131,6 +138,9 @@ class Removal : public std::enable_shared_from_this<Removal> {
   bool recursive_;
   bool is_listed_ = false;
   Done done_;
+  std::shared_ptr<size_t> spare_;
+  size_t running_ = 0;  // children that are being removed
+  bool has_failed_ = false;
   HandleId handle_;
   Directory below_;
 };
@@ -169,9 +179,13 @@ class Listing : public std::enable_shared_from_this<Listing> {
         exit_code_ = kCellRefused;
       }
     }
-    for (chubby::DirectoryEntry& entry : std::move(directory).value_or(Directory())) {
-      if (!relative.empty()) entry.name.insert(0, relative + "/");
-      entries_.push_back(std::move(entry));
+    if (relative.empty()) {
+      entries_ = *std::move(directory);
+    } else if (directory) {
+      for (chubby::DirectoryEntry& entry : *directory) {
+        entry.name.insert(0, relative + "/");
+        entries_.push_back(std::move(entry));
+      }
     }
     // A node that a ZooKeeper client created may have children, although its stat does not call it a directory.
     if (recursive_ && visited_ < entries_.size()) return read(entries_[visited_++].name);

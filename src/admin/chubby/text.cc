@@ -103,23 +103,26 @@ std::string contents_json(std::string_view name, const chubby::Contents& content
 }
 
 std::string directory_text(const chubby::Directory& directory, bool with_stat) {
-  std::string names;
+  if (!with_stat) {
+    std::string names;
+    for (const auto& [name, stat] : directory) names.append(name).append(stat.directory ? "/\n" : "\n");
+    return names;
+  }
   std::vector<std::vector<std::string>> rows = {{"KIND", "BYTES", "CHANGED", "LOCK", "NAME"}};
   for (const auto& [name, stat] : directory) {
-    const std::string shown = name + (stat.directory ? "/" : "");
-    names += shown + "\n";
     rows.push_back({std::string(kind_of(stat)), std::to_string(stat.length), utc(stat.modified_ms),
-                    hex(stat.lock_generation), shown});
+                    hex(stat.lock_generation), name + (stat.directory ? "/" : "")});
   }
-  return with_stat ? columns_text(rows) : names;
+  return columns_text(rows);
 }
 
 std::string directory_json(const chubby::Directory& directory) {
-  std::vector<std::string> out;
+  std::string out = "[";
   for (const auto& [name, stat] : directory) {
-    out.push_back(fmt::format("{{\"name\":{},{}}}", json_string(name), stat_json(stat)));
+    out += fmt::format("{}{{\"name\":{},{}}}", out.size() == 1 ? "" : ",\n ", json_string(name), stat_json(stat));
   }
-  return fmt::format("[{}]\n", fmt::join(out, ",\n "));
+  out += "]\n";
+  return out;
 }
 
 std::string acl_text(const std::optional<chubby::AclNames>& acl) {

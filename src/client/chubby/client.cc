@@ -132,8 +132,9 @@ CallId Client::read_directory(HandleId handle, Completion<Directory> done) {
     if (!at) return complete<Directory>(std::move(done), std::unexpected(at.error()));
     Call call = call_on(*at);
     call.message.mutable_read_directory()->set_handle(call.remote);
-    ask(std::move(call), std::move(done),
-        [](const Answer& answer) -> Outcome<Directory> { return directory_of(answer.reply->directory()); });
+    ask(std::move(call), std::move(done), [](const Answer& answer) -> Outcome<Directory> {
+      return directory_of(answer.reply->directory(), answer.directory);
+    });
   });
   return id;
 }

@@ -84,10 +84,14 @@ Stat stat_of(const wire::Stat& stat) {
   return out;
 }
 
-Directory directory_of(const wire::Directory& directory) {
+Directory directory_of(const wire::Directory& directory, const wire::LongDirectory& rest) {
   Directory out;
-  out.reserve(static_cast<size_t>(directory.entries_size()));
-  for (const auto& entry : directory.entries()) out.push_back({.name = entry.name(), .stat = stat_of(entry.stat())});
+  out.reserve(static_cast<size_t>(directory.entries_size()) + rest.size());
+  const auto add = [&out](const wire::Directory::Entry& entry) {
+    out.push_back({.name = entry.name(), .stat = stat_of(entry.stat())});
+  };
+  for (const auto& entry : directory.entries()) add(entry);
+  rest.for_each(add);
   return out;
 }
 

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "client/chubby/types.h"
+#include "wire/chubby/long_directory.h"
 #include "wire/chubby/message.h"
 
 namespace conclave::chubby {
@@ -11,7 +12,7 @@ namespace wire = conclave::wire::chubby;
 CallCode code_of(wire::Code code);
 EventKind kind_of(wire::Event::Kind kind);
 Stat stat_of(const wire::Stat& stat);
-Directory directory_of(const wire::Directory& directory);
+Directory directory_of(const wire::Directory& directory, const wire::LongDirectory& rest);
 std::vector<LockInfo> locks_of(const wire::Locks& locks);
 std::vector<SessionInfo> sessions_of(const wire::Sessions& sessions);
 std::vector<PromiseInfo> promises_of(const wire::Promises& promises);

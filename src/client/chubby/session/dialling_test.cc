@@ -15,7 +15,7 @@ class DiallingTest : public testing::Test, protected DiallingUser {
     if (ends) dialling.stop();
   }
   void on_connected() override { ++connected; }
-  void on_message(const wire::ServerMessage&) override {}
+  void on_message(const wire::ServerMessage&, const wire::LongDirectory&) override {}
   void on_lost(const std::string& reason, bool) override { dialling.go_on(reason); }
 
   env::World env() { return world.client(1).env(); }

@@ -11,12 +11,13 @@
 #include "client/chubby/options.h"
 #include "client/chubby/session/convert.h"
 #include "env/network.h"
+#include "wire/chubby/long_directory.h"
 
 namespace conclave::chubby {
 
 class LinkUser {
  public:
-  virtual void on_message(const wire::ServerMessage& message) = 0;
+  virtual void on_message(const wire::ServerMessage& message, const wire::LongDirectory& directory) = 0;
   // The connection is over; `broken_protocol`: through bytes that mean nothing.
   virtual void on_lost(const std::string& reason, bool broken_protocol) = 0;
 
@@ -45,11 +46,12 @@ class Link final : public env::StreamHandler {
     if (user_ == nullptr) return;
     std::string violation;
     const auto read = frames_.feed(bytes, [&](BytesView frame) {
-      const auto message = wire::decode_server_message(frame);
+      wire::LongDirectory directory;
+      const auto message = wire::decode_lazily(frame, &directory);
       if (!message) {
         violation = message.error().message;
       } else {
-        user_->on_message(*message);
+        user_->on_message(*message, directory);
       }
       return message.has_value() && user_ != nullptr;
     });

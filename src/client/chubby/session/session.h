@@ -100,7 +100,7 @@ class Session final : DiallingUser, KeepAlivesUser {
   // --- the parts tell
   void check_time() override;
   void on_connected() override;
-  void on_message(const wire::ServerMessage& message) override;
+  void on_message(const wire::ServerMessage& message, const wire::LongDirectory& directory) override;
   void on_lost(const std::string& reason, bool broken_protocol) override;
   void on_overdue() override;
   bool holds_lock() const override { return user_.holds_lock(); }
@@ -111,7 +111,7 @@ class Session final : DiallingUser, KeepAlivesUser {
   void on_welcome(const wire::Welcome& message);
   void on_session_over(const wire::SessionOver& message);
   void on_keep_alive(const wire::KeepAliveReply& message);
-  void on_reply(const wire::Reply& message);
+  void on_reply(const wire::Reply& message, const wire::LongDirectory& directory);
   void on_presented(const Call& call, const wire::Reply& reply);
 
   void open();

@@ -17,7 +17,7 @@ constexpr char kMayBeAnotherCell[] = "the server did not confirm that it belongs
 
 }  // namespace
 
-void Session::on_message(const wire::ServerMessage& message) {
+void Session::on_message(const wire::ServerMessage& message, const wire::LongDirectory& directory) {
   check_time();
   if (dialling_.link() == nullptr) return;
   met_ = answered_ = true;
@@ -33,7 +33,7 @@ void Session::on_message(const wire::ServerMessage& message) {
       return welcomed() ? on_keep_alive(message.keep_alive())
                         : violated("received a KeepAlive before the server's handshake response (Welcome)");
     case wire::ServerMessage::kReply:
-      return welcomed() ? on_reply(message.reply())
+      return welcomed() ? on_reply(message.reply(), directory)
                         : violated("received a reply to a call before the server's handshake response (Welcome)");
     case wire::ServerMessage::kMembers:
       if (welcomed()) dialling_.locator().learn(message.members());
@@ -135,7 +135,7 @@ void Session::on_notice(const wire::Notice& notice) {
   }
 }
 
-void Session::on_reply(const wire::Reply& message) {
+void Session::on_reply(const wire::Reply& message, const wire::LongDirectory& directory) {
   const uint64_t number = message.number();
   if (!calls_.was_used(number)) return violated(fmt::format("received a reply to unknown call {}", number));
   if (message.code() == wire::WRONG_EPOCH) {
@@ -165,7 +165,7 @@ void Session::on_reply(const wire::Reply& message) {
   if (call->given_up) {
     if (call->undo) call->undo(message);
   } else if (call->done) {
-    Answer answer{.error = std::nullopt, .reply = &message};
+    Answer answer{.error = std::nullopt, .reply = &message, .directory = directory};
     answer.keep = message.cacheable() && call->keep && state_ == SessionState::safe;
     if (message.code() != wire::OK) answer.error = {.code = code_of(message.code()), .message = message.message()};
     call->done(answer);

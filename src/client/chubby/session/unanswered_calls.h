@@ -20,6 +20,7 @@
 
 #include "client/chubby/session/convert.h"
 #include "client/chubby/types.h"
+#include "wire/chubby/long_directory.h"
 
 namespace conclave::chubby {
 
@@ -27,6 +28,7 @@ namespace conclave::chubby {
 struct Answer {
   std::optional<CallError> error;
   const wire::Reply* reply = nullptr;  // null: not from the cell
+  wire::LongDirectory directory = {};  // the entries that `reply` lacks
   bool keep = false;                   // what it says of the node may be cached
   bool given_up = false;               // the cell may still answer: `undo` hears of that
 };

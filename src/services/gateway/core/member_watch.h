@@ -33,7 +33,8 @@ class MemberWatch final : chubby::DiallingUser {
     message.mutable_hello()->set_cell_uid(dialling_.locator().cell_uid());
     dialling_.link()->send(message);
   }
-  void on_message(const chubby::wire::ServerMessage& message) override {
+  void on_message(const chubby::wire::ServerMessage& message,
+                  const chubby::wire::LongDirectory& /*directory*/) override {
     if (message.has_elsewhere()) {
       dialling_.locator().redirected(message.elsewhere());
       const uint64_t cell_uid = message.elsewhere().members().cell_uid();
