@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -45,6 +46,12 @@ class Access {
   virtual Outcome<void> remove_watches(std::string_view path) = 0;
   virtual Outcome<void> add_auth(std::string_view scheme, std::string_view credentials) = 0;
   virtual SessionFacts describe() = 0;
+
+  // These three make one call for each path, in order, without waiting for the earlier ones. They return all outcomes.
+  using Paths = std::span<const std::string>;
+  virtual std::vector<Outcome<client::Children>> children_of_each(Paths paths, bool watch) = 0;
+  virtual std::vector<Outcome<void>> remove_each(Paths paths) = 0;
+  virtual std::vector<Outcome<client::Stat>> set_acl_of_each(Paths paths, const client::Acl& acl, int32_t version) = 0;
 };
 
 }  // namespace conclave::cli

@@ -71,6 +71,31 @@ std::future<SessionAccess::Outcome<T>> SessionAccess::begin(Start start) {
 template <class T, class Start>
 SessionAccess::Outcome<T> SessionAccess::wait(Start start) {
   auto answer = begin<T>(std::move(start));
+  return outcome_of<T>(answer);
+}
+
+template <class T, class Start>
+std::vector<SessionAccess::Outcome<T>> SessionAccess::wait_for_each(Paths paths, Start start) {
+  auto answers = ask<std::vector<std::future<Outcome<T>>>>([&](client::Client&) {
+    std::vector<std::future<Outcome<T>>> begun;
+    for (const std::string& path : paths) {
+      auto promise = std::make_shared<std::promise<Outcome<T>>>();
+      begun.push_back(promise->get_future());
+      start(path, [promise](Outcome<T> outcome) { promise->set_value(std::move(outcome)); });
+    }
+    return begun;
+  });
+  std::vector<Outcome<T>> outcomes;
+  for (auto& answer : answers) {
+    const bool has_timed_out =
+        !outcomes.empty() && !outcomes.back() && outcomes.back().error() == client::ErrorCode::operation_timeout;
+    outcomes.push_back(has_timed_out ? std::unexpected(client::ErrorCode::operation_timeout) : outcome_of<T>(answer));
+  }
+  return outcomes;
+}
+
+template <class T>
+SessionAccess::Outcome<T> SessionAccess::outcome_of(std::future<Outcome<T>>& answer) const {
   if (patience_ && answer.wait_for(std::chrono::microseconds(patience_->us)) != std::future_status::ready) {
     return std::unexpected(client::ErrorCode::operation_timeout);
   }
@@ -157,6 +182,20 @@ SessionAccess::Outcome<void> SessionAccess::remove_watches(std::string_view path
 }
 SessionAccess::Outcome<void> SessionAccess::add_auth(std::string_view scheme, std::string_view credentials) {
   return wait<void>([&](auto done) { client_->add_auth(scheme, credentials, std::move(done)); });
+}
+
+std::vector<SessionAccess::Outcome<client::Children>> SessionAccess::children_of_each(Paths paths, bool watch) {
+  return wait_for_each<client::Children>(
+      paths, [&](const std::string& path, auto done) { client_->children(path, watcher(watch), std::move(done)); });
+}
+std::vector<SessionAccess::Outcome<void>> SessionAccess::remove_each(Paths paths) {
+  return wait_for_each<void>(
+      paths, [&](const std::string& path, auto done) { client_->remove(path, client::kAnyVersion, std::move(done)); });
+}
+std::vector<SessionAccess::Outcome<client::Stat>> SessionAccess::set_acl_of_each(Paths paths, const client::Acl& acl,
+                                                                                 int32_t version) {
+  return wait_for_each<client::Stat>(
+      paths, [&](const std::string& path, auto done) { client_->set_acl(path, acl, version, std::move(done)); });
 }
 
 SessionFacts SessionAccess::describe() {

@@ -50,6 +50,9 @@ class SessionAccess final : public Access {
   Outcome<void> remove_watches(std::string_view path) override;
   Outcome<void> add_auth(std::string_view scheme, std::string_view credentials) override;
   SessionFacts describe() override;
+  std::vector<Outcome<client::Children>> children_of_each(Paths paths, bool watch) override;
+  std::vector<Outcome<void>> remove_each(Paths paths) override;
+  std::vector<Outcome<client::Stat>> set_acl_of_each(Paths paths, const client::Acl& acl, int32_t version) override;
 
   // The same as reconfig, for a caller who does something else meanwhile. The future is of no use after this object.
   std::future<Outcome<client::NodeData>> begin_reconfig(const client::MemberChange& change);
@@ -74,6 +77,11 @@ class SessionAccess final : public Access {
   // And waits for the completion.
   template <class T, class Start>
   Outcome<T> wait(Start start);
+  // Runs `start(path, completion)` for each path, and waits for all completions.
+  template <class T, class Start>
+  std::vector<Outcome<T>> wait_for_each(Paths paths, Start start);
+  template <class T>
+  Outcome<T> outcome_of(std::future<Outcome<T>>& answer) const;
   template <class T>
   T ask(std::function<T(client::Client&)> question);
 

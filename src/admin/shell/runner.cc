@@ -42,25 +42,36 @@ std::string join(std::string_view parent, std::string_view name) {
   return parent == "/" ? fmt::format("/{}", name) : fmt::format("{}/{}", parent, name);
 }
 
+// Returns the paths from `first` on that are sent to the server together, so that they share round trips and disk
+// syncs.
+Access::Paths batch_at(const std::vector<std::string>& paths, size_t first) {
+  constexpr size_t kBatchMax = 500;
+  return Access::Paths(paths).subspan(first, std::min(kBatchMax, paths.size() - first));
+}
+
 // The path and everything below it, parents before children, names in order. A node that vanishes meanwhile is left
 // out.
 std::expected<std::vector<std::string>, ErrorCode> tree_below(Access& access, const std::string& root,
                                                               bool watches = false) {
-  std::vector<std::string> out;
-  std::vector<std::string> open = {root};
-  while (!open.empty()) {
-    std::string path = std::move(open.back());
-    open.pop_back();
-    auto children = access.children(path, watches);
-    if (!children) {
-      if (children.error() == ErrorCode::no_node && path != root) continue;
-      return std::unexpected(children.error());
+  std::vector<std::string> paths = {root};
+  for (size_t next = 0; next < paths.size();) {
+    for (const auto& children : access.children_of_each(batch_at(paths, next), watches)) {
+      const size_t parent = next++;
+      if (children) {
+        for (const std::string& name : children->names) paths.push_back(join(paths[parent], name));
+      } else if (children.error() == ErrorCode::no_node && parent > 0) {
+        paths[parent].clear();
+      } else {
+        return std::unexpected(children.error());
+      }
     }
-    std::ranges::sort(children->names, std::greater());
-    for (const std::string& name : children->names) open.push_back(join(path, name));
-    out.push_back(std::move(path));
   }
-  return out;
+  std::erase(paths, "");
+  std::ranges::sort(paths, [](const std::string& a, const std::string& b) {
+    const auto rank = [](char c) { return c == '/' ? -1 : int{static_cast<unsigned char>(c)}; };
+    return std::ranges::lexicographical_compare(a, b, {}, rank, rank);
+  });
+  return paths;
 }
 
 CommandResult run_ls(const Command& command, Access& access) {
@@ -144,15 +155,17 @@ CommandResult run_deleteall(const Command& command, Access& access) {
   auto paths = tree_below(access, root);
   if (!paths) return failed(paths.error(), root);
   std::ranges::reverse(*paths);  // children before parents
+  if (root == "/") {
+    std::erase_if(*paths, [](const std::string& path) {
+      return path == "/" || path == "/zookeeper" || path.starts_with("/zookeeper/");
+    });
+  }
   size_t count = 0;
-  for (const std::string& path : *paths) {
-    const bool kept_by_cell = path == "/" || path == "/zookeeper" || path.starts_with("/zookeeper/");
-    if (root == "/" && kept_by_cell) continue;
-    const auto removed = access.remove(path, client::kAnyVersion);
-    if (removed) {
-      ++count;
-    } else if (removed.error() != ErrorCode::no_node) {
-      return failed(removed.error(), path);
+  for (size_t next = 0; next < paths->size();) {
+    for (const auto& removed : access.remove_each(batch_at(*paths, next))) {
+      const std::string& path = (*paths)[next++];
+      if (!removed && removed.error() != ErrorCode::no_node) return failed(removed.error(), path);
+      if (removed) ++count;
     }
   }
   if (command.json) return printed(about_json(root, fmt::format("\"deleted\":{}", count)));
@@ -190,10 +203,13 @@ CommandResult run_set_acl(const Command& command, Access& access) {
     paths = *std::move(below);
   }
   std::string out;
-  for (const std::string& path : paths) {
-    const auto stat = access.set_acl(path, *acl, static_cast<int32_t>(command.number('v', client::kAnyVersion)));
-    if (!stat) return failed(stat.error(), path);
-    out += changed(command, path, *stat);
+  const auto version = static_cast<int32_t>(command.number('v', client::kAnyVersion));
+  for (size_t next = 0; next < paths.size();) {
+    for (const auto& stat : access.set_acl_of_each(batch_at(paths, next), *acl, version)) {
+      const std::string& path = paths[next++];
+      if (!stat) return failed(stat.error(), path);
+      out += changed(command, path, *stat);
+    }
   }
   return printed(std::move(out));
 }

@@ -134,6 +134,15 @@ TEST_F(ShellRunner, ATreeOfNodes) {
   EXPECT_TRUE(access.nodes.contains("/zookeeper"));
 }
 
+TEST_F(ShellRunner, ATreeIsListedAndDeletedInBatches) {
+  for (const char* path : {"/t", "/t/a", "/t/a-b", "/t/a/c"}) access.nodes[path] = "";
+  EXPECT_EQ(output("ls -R /t"), "/t\n/t/a\n/t/a/c\n/t/a-b\n");
+  for (int n = 0; n < 2000; ++n) access.nodes["/t/a/" + std::to_string(n)] = "";
+  access.batches = 0;
+  EXPECT_EQ(output("deleteall /t"), "Deleted 2004 nodes\n");
+  EXPECT_LT(access.batches, 20);
+}
+
 TEST_F(ShellRunner, CreateModes) {
   using client::CreateMode;
   const std::pair<const char*, CreateMode> cases[] = {

@@ -75,7 +75,17 @@ class FakeAccess final : public Access {
   SessionFacts describe() override {
     return {.id = 1, .state = "connected", .server = "127.0.0.1:2181", .timeout_ms = 10'000, .last_zxid = 0x100000002};
   }
+  std::vector<Outcome<client::Children>> children_of_each(Paths paths, bool watch) override {
+    return each<client::Children>(paths, [&](const std::string& path) { return children(path, watch); });
+  }
+  std::vector<Outcome<void>> remove_each(Paths paths) override {
+    return each<void>(paths, [&](const std::string& path) { return remove(path, client::kAnyVersion); });
+  }
+  std::vector<Outcome<client::Stat>> set_acl_of_each(Paths paths, const client::Acl& acl, int32_t version) override {
+    return each<client::Stat>(paths, [&](const std::string& path) { return set_acl(path, acl, version); });
+  }
 
+  int batches = 0;
   std::map<std::string, std::string, std::less<>> nodes = {{"/", ""}, {"/zookeeper", ""}};
   std::map<std::string, client::Acl> acls;
   client::CreateOptions last_options;
@@ -84,6 +94,13 @@ class FakeAccess final : public Access {
   std::string watched;
 
  private:
+  template <class T, class Call>
+  std::vector<Outcome<T>> each(Paths paths, Call call) {
+    ++batches;
+    std::vector<Outcome<T>> outcomes;
+    for (const std::string& path : paths) outcomes.push_back(call(path));
+    return outcomes;
+  }
   template <class T>
   Outcome<T> found(std::string_view path, T value) {
     if (!nodes.contains(path)) return std::unexpected(client::ErrorCode::no_node);
@@ -92,9 +109,9 @@ class FakeAccess final : public Access {
   std::vector<std::string> names(std::string_view path) {
     std::vector<std::string> out;
     const std::string prefix = path == "/" ? "/" : std::string(path) + "/";
-    for (const auto& [name, data] : nodes) {
-      if (name.size() > prefix.size() && name.starts_with(prefix) &&
-          name.find('/', prefix.size()) == std::string::npos) {
+    for (auto node = nodes.lower_bound(prefix); node != nodes.end() && node->first.starts_with(prefix); ++node) {
+      const std::string& name = node->first;
+      if (name.size() > prefix.size() && name.find('/', prefix.size()) == std::string::npos) {
         out.push_back(name.substr(prefix.size()));
       }
     }
