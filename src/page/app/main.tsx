@@ -1,8 +1,8 @@
 // Begins the page: the console of a server, the laboratory, or a recording. `/v1/page` tells what a server is good for.
 import { Component, h, render } from "preact";
-import { Console } from "../console/console";
+import { Console } from "./console";
 import type { Page } from "../console/api";
-import { parse } from "../diagram/recording";
+import { parse } from "../diagram/parse";
 import { Laboratory } from "../lab/laboratory";
 import { RunView } from "../lab/run";
 import { Asked } from "../parts/asked";

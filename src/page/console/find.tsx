@@ -6,8 +6,7 @@ import { askJson } from "../parts/server";
 import { visible } from "../parts/words";
 import type { Nodes, Sessions } from "./api";
 import { typed, VERBATIM } from "./field";
-import { below, lastOf, parentOf, question } from "../nodes/paths";
-import { nodeAddress } from "../nodes/tree";
+import { below, lastOf, nodeAddress, parentOf, question } from "../parts/paths";
 
 interface Offer {
   name: string;

@@ -1,7 +1,8 @@
 // The next write, on its way through the replicas.
 import { Component, h } from "preact";
 import { Diagram } from "../diagram/diagram";
-import { parse, Run } from "../diagram/recording";
+import { parse } from "../diagram/parse";
+import { Run } from "../diagram/recording";
 import { ask, askJson } from "../parts/server";
 import { visible } from "../parts/words";
 import type { Following } from "./api";

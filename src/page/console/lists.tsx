@@ -7,7 +7,7 @@ import type { Lock, Locks, Machine, Session, Sessions, Transaction } from "./api
 import { Card } from "./card";
 import { typed, VERBATIM } from "./field";
 import { Deadlocks, Path, Queue } from "./lock_rows";
-import { question } from "../nodes/paths";
+import { question } from "../parts/paths";
 import { ordered } from "./waits";
 
 const ROWS = 200; // drawn at once

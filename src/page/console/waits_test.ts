@@ -2,7 +2,7 @@ import { deepEqual, equal } from "node:assert/strict";
 import { test } from "node:test";
 import type { Lock } from "./api";
 import { merged, rowsOf } from "./entries";
-import { wayTo } from "../nodes/paths";
+import { wayTo } from "../parts/paths";
 import { services } from "./services";
 import { deadlock, ordered } from "./waits";
 

@@ -2,7 +2,8 @@ import { deepEqual, equal, ok } from "node:assert/strict";
 import { test } from "node:test";
 import { choose, periodOf } from "./choice";
 import { draw, Options } from "./layout";
-import { parse, Run } from "./recording";
+import { parse } from "./parse";
+import { Run } from "./recording";
 
 const OPTIONS: Options = { width: 770, vertical: false, linear: false, every: true, type: "",
   measure: (text, bold) => text.length * (bold ? 6.6 : 6) };

@@ -2,7 +2,8 @@ import { deepEqual, ok } from "node:assert/strict";
 import { test } from "node:test";
 import { draw } from "./layout";
 import { islands } from "./partitions";
-import { Cut, parse } from "./recording";
+import { parse } from "./parse";
+import { Cut } from "./recording";
 
 const apart = (some: number[], others: number[]): Cut[] =>
   some.flatMap((a) => others.flatMap((b) => [[a, b], [b, a]])).map(([from, to]) => ({ from, to, since: 10, until: 50 }));

@@ -1,6 +1,7 @@
 import { deepEqual } from "node:assert/strict";
 import { test } from "node:test";
-import { Look, parse } from "./recording";
+import { parse } from "./parse";
+import { Look } from "./recording";
 
 // Returns the events of a replica that has these looks one after the other.
 function events(...looks: Look[]): string[] {

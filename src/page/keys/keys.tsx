@@ -4,7 +4,7 @@ import { Card } from "../console/card";
 import { typed, VERBATIM } from "../console/field";
 import { List } from "../console/lists";
 import { asText, dump, fromBase64, readable } from "../nodes/data";
-import { question } from "../nodes/paths";
+import { question } from "../parts/paths";
 import { Asked } from "../parts/asked";
 import { Slashed } from "../parts/slashed";
 import { bytes, number, visible } from "../parts/words";

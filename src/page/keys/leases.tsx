@@ -2,7 +2,7 @@
 import { Component, h } from "preact";
 import { Card } from "../console/card";
 import { List } from "../console/lists";
-import { question } from "../nodes/paths";
+import { question } from "../parts/paths";
 import { Asked } from "../parts/asked";
 import { address } from "../parts/route";
 import { number, span, visible } from "../parts/words";

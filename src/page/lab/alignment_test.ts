@@ -1,6 +1,7 @@
 import { deepEqual, equal } from "node:assert/strict";
 import { test } from "node:test";
-import { parse, Run, stepAt } from "../diagram/recording";
+import { parse } from "../diagram/parse";
+import { Run, stepAt } from "../diagram/recording";
 import { moments, together } from "./alignment";
 import { stops } from "./moment";
 

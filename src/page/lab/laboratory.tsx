@@ -1,6 +1,7 @@
 // The laboratory: runs of the shipped code in the simulator.
 import { Component, h } from "preact";
-import { parse, Run } from "../diagram/recording";
+import { parse } from "../diagram/parse";
+import { Run } from "../diagram/recording";
 import { Asked } from "../parts/asked";
 import { Frame } from "../parts/frame";
 import { address, Route } from "../parts/route";

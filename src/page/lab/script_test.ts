@@ -1,6 +1,6 @@
 import { deepEqual, equal, rejects } from "node:assert/strict";
 import { test } from "node:test";
-import { parse } from "../diagram/recording";
+import { parse } from "../diagram/parse";
 import { addressOf, wishOf } from "./address";
 import { branched, faults, timeInScript, withFault } from "./script";
 

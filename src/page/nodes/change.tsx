@@ -7,7 +7,7 @@ import type { Change, Node } from "../console/api";
 import { createCommand, removeCommand, setCommand } from "./commands";
 import { asHex, asText, fromBase64, fromHex, lineEnd, readable, toBase64, toBytes } from "./data";
 import { focusFirst, typed, VERBATIM } from "../console/field";
-import { below, parentOf } from "./paths";
+import { below, parentOf } from "../parts/paths";
 import { count } from "../console/text";
 
 export type What = "create" | "set" | "remove";

@@ -6,9 +6,8 @@ import type { Node } from "../console/api";
 import { Card } from "../console/card";
 import { ChangeForm, What } from "./change";
 import { asText, dump, fromBase64, readable } from "./data";
-import { parentOf, question } from "./paths";
+import { nodeAddress, parentOf, question } from "../parts/paths";
 import { ago } from "../console/text";
-import { nodeAddress } from "./tree";
 
 class Data extends Component<{ node: Node }, { hex: boolean }> {
   state = { hex: false };

@@ -1,17 +1,15 @@
 // The tree, opened where the reader wants, and the node that is looked at beside it. Arrow keys walk through it.
 import { Component, h } from "preact";
 import { Asked } from "../parts/asked";
-import { address } from "../parts/route";
 import { bytes, number, visible } from "../parts/words";
 import type { Nodes } from "../console/api";
 import { Card } from "../console/card";
 import { typed, VERBATIM } from "../console/field";
 import { NodeCard } from "./node";
-import { below, lastOf, parentOf, question, wayTo } from "./paths";
+import { below, lastOf, nodeAddress, parentOf, question, wayTo } from "../parts/paths";
 
 type Child = Nodes["children"][0];
 
-export const nodeAddress = (path: string): string => address("tree", path.slice(1));
 
 interface Seen {
   path: string; // the node that is looked at
