@@ -28,6 +28,8 @@ def run(root, files, command="run_tests '' phase x python_tests x x", **variable
     ({"x/b_test.py": "import os\ndef test_it(): os._exit(0)"}, {}, "0 passed, 1 failed"),
     ({"x/b_test.py": SKIPPED}, {}, "1 passed, 0 failed, 1 skipped"),
     ({"x/b_test.py": SKIPPED}, {"CONCLAVE_NO_SKIPS": "1"}, "1 passed, 1 failed"),
+    ({"x/b_test.py": SKIPPED.replace("can't find git", "no IPv6 here")}, {"CONCLAVE_NO_SKIPS": "1"},
+     "1 passed, 0 failed, 1 skipped"),
 ])
 def test_every_python_test_counts(tmp_path, files, variables, closing):
     done = run(tmp_path, {"x/a_test.py": GOOD, **files}, **variables)

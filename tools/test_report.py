@@ -1,5 +1,6 @@
 #!/usr/bin/python3
-"""Counts test cases of one run of ctest or pytest: prints "PASSED FAILED SKIPPED", then a line for each skipped case.
+"""Counts test cases of one run of ctest or pytest: prints "PASSED FAILED SKIPPED LISTED", then a line for each skipped
+case. LISTED is the number of those that were skipped for one of LISTED_REASONS.
 
 Input: pytest's XML report, or a folder with ctest.junit (one entry per test program) and the XML file that each GoogleTest
 program wrote there. A program whose XML is missing counts as one test: a plain program, a crash, or one that was not
@@ -11,6 +12,9 @@ import sys
 import xml.etree.ElementTree as ElementTree
 from pathlib import Path
 
+# A unit test may skip only what no package can provide. In CI, a skip whose reason begins differently is a failure.
+LISTED_REASONS = ("no IPv6 ", "qemu-user ", "the C library's allocator is not in use")
+
 
 def count_cases(xml_file):
     """(passed, failed, skipped) of one GoogleTest XML file, or None if it is not one."""
@@ -21,8 +25,8 @@ def count_cases(xml_file):
     passed = failed = skipped = 0
     for case in root.iter("testcase"):
         if case.get("status") == "notrun":
-            continue  # filtered out or disabled
-        if case.find("failure") is not None or case.find("error") is not None:
+            skipped += "DISABLED_" in f"{case.get('classname')}.{case.get('name')}"  # Others were filtered out.
+        elif case.find("failure") is not None or case.find("error") is not None:
             failed += 1
         elif case.get("result") == "skipped" or case.find("skipped") is not None:
             skipped += 1
@@ -62,7 +66,12 @@ def skip_reasons(folder: str) -> list[str]:
             for case in ElementTree.parse(report).getroot().iter("testcase") for skipped in case.iter("skipped")]
 
 
+def count_listed(lines: list[str]) -> int:
+    return sum(line.partition(": ")[2].startswith(LISTED_REASONS) for line in lines)
+
+
 if __name__ == "__main__":
-    print(*count(sys.argv[1]))
-    for line in skip_reasons(sys.argv[1]):
+    reasons = skip_reasons(sys.argv[1])
+    print(*count(sys.argv[1]), count_listed(reasons))
+    for line in reasons:
         print(line)

@@ -51,6 +51,13 @@ class TestReport(unittest.TestCase):
         report = '<testsuite><testcase name="tree" status="notrun"><skipped/></testcase></testsuite>'
         self.assertEqual(self.count({"ctest.junit": report}), (0, 1, 0))
 
+    def test_a_disabled_case_is_skipped_without_a_listed_reason(self):
+        with tempfile.TemporaryDirectory() as folder:
+            report = Path(folder) / "s_test.xml"
+            report.write_text('<testsuites><testcase classname="S" name="DISABLED_c" status="notrun"/></testsuites>')
+            self.assertEqual(test_report.count(report), (0, 0, 1))
+        self.assertEqual(test_report.count_listed(["skipped S.c: no IPv6 here", "skipped S.d: too slow"]), 1)
+
     def test_a_skipped_case_is_listed_with_its_reason(self):
         case = '<testcase classname="S" name="c"><skipped message="s_test.cc:4&#x0A;no IPv6&#x0A;"/></testcase>'
         with tempfile.TemporaryDirectory() as folder:

@@ -243,17 +243,36 @@ def release_while_disconnected(stage, path):
 
 @case()
 def cut_off_holder(stage, path):
+    """A client checks its clock when it is asked, so this holds however slow the machine is."""
     rival, (client, relay) = stage.rival(), stage.relayed(SHORT_S)
     client("lock", path, "x")
-    rival.send("lock", path, "x")
     relay.is_cut = True
+    rival("lock", path, "x")
+    client.send("held", path)
+    expect(client.result() == ["0"], f"{stage.kind} believes that it holds the lock that its rival has")
     client("told", path)
-    told = time.monotonic()
-    rival.result()
-    if stage.kind in DIRECT:
-        expect_within(told - time.monotonic(), -SHORT_S / 12, "the notice, counted from the takeover,")
     relay.heal()
     client("held", path, gives=0)
+
+
+@case(DIRECT)
+def notice_before_takeover(stage, path):
+    """A busy machine can delay one notice, but a client that notifies too late does so every time."""
+    for attempt in range(3):
+        name = f"{path}-{attempt}"
+        rival, (client, relay) = stage.rival(), stage.relayed(SHORT_S)
+        client("lock", name, "x")
+        with concurrent.futures.ThreadPoolExecutor(1) as pool:
+            takeover = pool.submit(rival, "lock", name, "x")
+            relay.is_cut = True
+            client("told", name)
+            is_in_order, told = not takeover.done(), time.monotonic()
+            takeover.result()
+        expect_within(told - time.monotonic(), -SHORT_S / 12, "the notice, counted from the takeover,")
+        relay.heal()
+        if is_in_order:
+            return
+    expect(False, f"{stage.kind} was told three times after its rival had the lock")
 
 
 @case()

@@ -527,8 +527,12 @@ def survives(cell, gateway):
 
         own.process.send_signal(signal.SIGSTOP)
         began = time.monotonic()
-        watched.next(conclave.State.JEOPARDY, LEASE_S + 1)
-        expect(not session.safe, "it may be lost")
+        os.waitpid(own.process.pid, os.WUNTRACED)
+        lease_end = time.monotonic() + LEASE_S
+        while (now := time.monotonic()) and session.safe:
+            expect(now < lease_end, "the client trusts its lease for longer than the cell keeps it")
+            time.sleep(0.02)
+        watched.next(conclave.State.JEOPARDY, 1)
         silent_s = time.monotonic() - began
         own.process.send_signal(signal.SIGCONT)
         watched.next(conclave.State.SAFE)

@@ -22,11 +22,11 @@ skip() {
 
 # record_report NAME PATH: records the cases in the XML reports of a test runner (tools/test_report.py).
 record_report() {
-  local report passed failed skipped
-  report="$("$PYTHON" "$ROOT/tools/test_report.py" "$2")" || report="0 1 0"
-  read -r passed failed skipped <<<"$report"
+  local report passed failed skipped listed
+  report="$("$PYTHON" "$ROOT/tools/test_report.py" "$2")" || report="0 1 0 0"
+  read -r passed failed skipped listed <<<"$report"
   tail -n +2 <<<"$report" >>"$RESULTS.skipped"
-  [[ -z ${CONCLAVE_NO_SKIPS:-} ]] || failed=$((failed + skipped)) skipped=0
+  [[ -z ${CONCLAVE_NO_SKIPS:-} ]] || failed=$((failed + skipped - listed)) skipped=$listed
   record "$1" "$passed" "$failed" "$skipped"
   ((failed == 0))
 }

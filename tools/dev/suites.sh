@@ -76,8 +76,7 @@ unit_tests() {
     isolated "${launch[@]}" ctest --test-dir "$dir" -j "$JOBS" --output-on-failure --no-tests=error \
     --output-junit "$reports/ctest.junit" "${@:2}"
   status=$?
-  # These tests skip only what no package can provide, such as IPv6.
-  CONCLAVE_NO_SKIPS='' record_report "unit-$preset" "$reports" && return $status
+  record_report "unit-$preset" "$reports" && return $status
 }
 
 # system_tests TIER: runs one tier of tests/system/schedule.py. Most programs mostly wait, so two run on each core.
