@@ -10,8 +10,10 @@ namespace conclave::os::threads {
 namespace {
 
 constexpr size_t kSparesMax = 4;
-// The receiver reads the clock after this many bytes, and each message counts as at least a sixteenth of them.
-constexpr size_t kBytesPerClockRead = 4 << 10;
+// A turn without time for input still takes this many bytes. Each message counts as at least a sixteenth of them.
+constexpr size_t kPortionBytes = 4 << 10;
+// A short request can cause much work, so a client's portion also ends after this time.
+constexpr Duration kPortionTime = Duration::millis(2);
 
 }  // namespace
 
@@ -95,14 +97,17 @@ void Mailbox::on_ready(uint32_t /*events*/) {
   eventfd_t signals = 0;
   eventfd_read(event_.get(), &signals);
   size_t work = 0;
+  const Clock clock;
+  const Instant until = clock.now() + kPortionTime;
   while (next_ < reading_.messages.size() || take_next_batch()) {
-    if (work >= kBytesPerClockRead) {
+    if (work > 0 && may_wait() && clock.now() >= until) return signal();
+    if (work >= kPortionBytes) {
       if (!to_.has_time_for_input()) return signal();
       work = 0;
     }
     const Message& message = reading_.messages[next_++];
     receiver_.look_ahead(std::span(reading_.messages).subspan(next_), reading_);
-    work += message.kind == Kind::write_large ? kBytesPerClockRead : kBytesPerClockRead / 16 + message.size;
+    work += message.kind == Kind::write_large ? kPortionBytes : kPortionBytes / 16 + message.size;
     receiver_.receive(message, reading_);
   }
 }
