@@ -73,6 +73,8 @@ env::Progress LongAnswers::step(uint64_t number, Budget& budget) {
   if (progress && *progress != env::Progress::done) return *progress;
   if (running.answer.message || running.answer.send_next || !progress)
     end_call(*running.call, progress ? api::Status() : progress.error(), running.answer);
+  // Freeing the answer takes time too, and many calls can end together when their client leaves.
+  budget.spend(running.is_admitted ? (running.answer.bytes + running.answer.scratch_bytes) / 4 : 0);
   bytes_ -= running.answer.bytes;
   if (running.is_admitted) scratch_bytes_ -= running.answer.scratch_bytes;
   waiting_.erase(number);
