@@ -65,11 +65,12 @@ class Channel(Duplex):
         self.frame(HEADERS, END_HEADERS, stream.number, request_headers(method))
         return stream
 
-    def send(self, stream: Stream, request: bytes, times: int = 1, last: bool = False) -> None:
+    def send(self, stream: Stream, request: bytes, times: int = 1, last: bool = False,
+             is_compressed: bool = False) -> None:
         """Queues a request, which is sent while the caller waits for responses."""
         if not stream.unsent:
             self.sending.append(stream)
-        stream.unsent += (b"\0" + sized(request)) * times
+        stream.unsent += (bytes([is_compressed]) + sized(request)) * times
         stream.half_closed = last
         self.frame_requests()
 

@@ -1,6 +1,6 @@
 #!/usr/bin/python3
-"""Sends every type of request to a replica with a large state, singly and a thousand at once, and compares the CPU time
-of its event loop with the work that was charged to budgets (tools/bench/stalls/README.md).
+"""Sends every type of request to a replica, singly and a thousand at once, and compares the CPU time of its event loop
+with the work that was charged to budgets (tools/bench/stalls/README.md).
 """
 import argparse
 import contextlib
@@ -21,18 +21,27 @@ from harness.cases import Failed, expect
 from harness.superuser import SUPER_DIGEST
 from main import OutOfTime, time_limit
 from request_clients import CLIENTS
-from request_samples import ROOT, SAMPLES, Sample, lease, membership, permission, user
+from request_samples import FORMS, ROOT, SAMPLES, Sample, lease, membership, permission, user
 from request_types import ETCD_METHODS
 from trial import Trial, describe, names
 from turns import read_gauges
 
-SIZE, TENANTS = 200_000, 10_000
 BURST_S = 1  # Then the client leaves, and abandons the requests that are still open.
 ATTEMPTS = 3  # Other programs on the machine inflate CPU time, but a missing estimate shows in every attempt.
 ESTIMATE_FACTOR = 4
 FREE_MS = 8  # for the ticks of the replica and the measurement itself
 OVERRUN_MS_MAX, OVERRUN_SHARE_MAX = 10, 0.01
 NUMBERS = itertools.count(1_000_000, 1000)
+
+
+class State(NamedTuple):
+    nodes: int  # and keys
+    leases: int
+    tenants: int
+
+
+# Answers from the large state are made in slices. Those from the small one are as long as one step may make them.
+STATES = {"large": State(200_000, 20_000, 10_000), "small": State(2000, 1000, 10)}
 
 
 class OneReplica(Conclave):
@@ -73,23 +82,23 @@ def work_when_idle(cell: Conclave) -> Work:
     raise Failed("the replica stays busy")
 
 
-def fill(trial: Trial) -> None:
-    paths, session, client = names(b"/big/", SIZE), trial.zookeeper(), trial.etcd()
+def fill(trial: Trial, state: State) -> None:
+    paths, session, client = names(b"/big/", state.nodes), trial.zookeeper(), trial.etcd()
     session.write_all([zookeeper.create(b"/big"), zookeeper.create(b"/large", bytes(250_000))])
     session.write_all(zookeeper.create(path, flags=zookeeper.EPHEMERAL) for path in paths)
-    list(session.calls(zookeeper.exists(path, watch=True) for path in paths[SIZE // 2:]))
+    list(session.calls(zookeeper.exists(path, watch=True) for path in paths[state.nodes // 2:]))
     for other in [trial.keep(zookeeper.Session(trial.master_port("zookeeper"), wait=False)) for _ in range(500)]:
         other.wait_open()
     lock_operations.holders(trial)
     client.call(etcd.PUT, message(key_1=b"/leader"))
     for method, requests in {
-            "LeaseGrant": (lease(n)[0][1] for n in range(1, SIZE // 10)),
+            "LeaseGrant": (lease(n)[0][1] for n in range(1, state.leases)),
             "RoleAdd": [message(name_1=b"big")], "RoleGrantPermission": map(permission, range(2000)),
             "UserAdd": [ROOT, *(user(n)[0][1] for n in range(1000))],
             "UserGrantRole": [message(user_1=b"root", role_2=b"root"), *map(membership, range(1000))]}.items():
         list(client.calls(ETCD_METHODS[method], requests))
     client.put_all(paths, bytes(20), lease=1)
-    client.watch(etcd.prefix(b"/quiet/"), SIZE // 10)
+    client.watch(etcd.prefix(b"/quiet/"), state.nodes // 10)
 
 
 def measure(cell: Conclave, protocol: str, sample: Sample, count: int) -> Work:
@@ -101,7 +110,7 @@ def measure(cell: Conclave, protocol: str, sample: Sample, count: int) -> Work:
             failures = [*client.send([*dict.fromkeys(steps)])]
             expect(not failures[0], f"the preparation failed: {failures[0]}")
         before = work_when_idle(cell)
-        if count == 1:
+        if count == 1 and sample.is_refused is not None:
             failure, = client.send(requests)
             expect(bool(failure) == sample.is_refused, failure or "it was not refused")
         else:
@@ -111,7 +120,7 @@ def measure(cell: Conclave, protocol: str, sample: Sample, count: int) -> Work:
 
 
 def check(cell: Conclave, protocol: str, sample: Sample, count: int) -> bool:
-    label = f"{protocol + ' ' + sample.name:38} x{count:<5}"
+    label = f"{protocol + ' ' + sample.name:48} x{count:<5}"
     try:
         for _ in range(ATTEMPTS):
             work = measure(cell, protocol, sample, count)
@@ -127,24 +136,37 @@ def check(cell: Conclave, protocol: str, sample: Sample, count: int) -> bool:
     return not fault
 
 
+def check_all(state: State, threads: int, chosen: list[tuple[str, Sample]]) -> list[bool]:
+    tenants = "".join(f'[t{n}]\nsubtrees = ["/t{n}"]\nkey_prefixes = ["/t{n}/"]\n' for n in range(state.tenants))
+    settings = {"DigestAuthenticationProvider.superDigest": SUPER_DIGEST, "conclave.network.threads": threads}
+    cell = OneReplica(ObservedCell(1, tenants, settings))
+    trial = Trial(cell, "zookeeper", state.nodes // 10, 60)
+    with cell.servers, trial.clients:
+        cell.start()
+        fill(trial, state)
+        return [check(cell, protocol, sample, count) for protocol, sample in chosen
+                for count in ((sample.burst,) if protocol in FORMS else (1, sample.burst))]
+
+
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("patterns", nargs="*", default=["*"], metavar="PATTERN",
-                        help="such as 'etcd Lease*'; default: all")
-    patterns = parser.parse_args().patterns
-    chosen = [(protocol, sample) for protocol, samples in SAMPLES.items() for sample in samples
-              if any(fnmatch.fnmatch(f"{protocol} {sample.name}", pattern) for pattern in patterns)]
-    if not chosen:
-        parser.error("no request type matches")
+                        help="such as 'etcd Lease*' or 'etcd-gzip *'; default: all")
+    parser.add_argument("--state", choices=STATES, help="default: each")
+    parser.add_argument("--threads", type=int, help="network threads; default: 0, and then 2")
+    arguments = parser.parse_args()
     resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
-    tenants = "".join(f'[t{n}]\nsubtrees = ["/t{n}"]\nkey_prefixes = ["/t{n}/"]\n' for n in range(TENANTS))
-    settings = {"DigestAuthenticationProvider.superDigest": SUPER_DIGEST}
-    cell = OneReplica(ObservedCell(1, tenants, settings))
-    trial = Trial(cell, "zookeeper", SIZE // 10, 60)
-    with cell.servers, trial.clients:
-        cell.start()
-        fill(trial)
-        passed = [check(cell, protocol, sample, count) for protocol, sample in chosen for count in (1, sample.burst)]
+    passed = []
+    for name in [arguments.state] if arguments.state else STATES:
+        # The other forms differ only in how a request is read and refused, so the small state is enough for them.
+        chosen = [(protocol, sample) for protocol, samples in (SAMPLES | (FORMS if name == "small" else {})).items()
+                  for sample in samples
+                  if any(fnmatch.fnmatch(f"{protocol} {sample.name}", pattern) for pattern in arguments.patterns)]
+        for threads in ((0, 2) if arguments.threads is None else (arguments.threads,)) if chosen else ():
+            print(f"== {name} state, {threads} network threads", flush=True)
+            passed += check_all(STATES[name], threads, chosen)
+    if not passed:
+        parser.error("no request type matches")
     print(f"{sum(passed)} passed, {passed.count(False)} failed")
     return 0 if all(passed) else 1
 

@@ -1,5 +1,7 @@
 """One interface to all protocols, for budgets.py: send requests at once, and yield for each why it failed, or ""."""
 import contextlib
+import functools
+import gzip
 import json
 import re
 import socket
@@ -46,6 +48,13 @@ class EtcdChannel(etcd.Client):
         super().frame(kind, flags, number, payload + self.token if kind == channel.HEADERS else payload)
 
 
+def failure_of(connection: EtcdChannel, kind: str, stream: channel.Stream) -> str:
+    while not stream.status and not (kind in ("Watch", "Observe") and stream.received):
+        connection.pump()
+    stream.received.clear()
+    return str(stream.status) if stream.status and stream.status[0] else ""
+
+
 class EtcdClient(Client):
     def __init__(self, port: int) -> None:
         super().__init__(port)
@@ -62,10 +71,40 @@ class EtcdClient(Client):
             request = message(revision_1=self.revision) if kind == "Compact" else body
             self.channel.send(streams[-1][1], request, last=True)
         for kind, stream in streams:
-            while not stream.status and not (kind in ("Watch", "Observe") and stream.received):
-                self.channel.pump()
-            stream.received.clear()
-            yield str(stream.status) if stream.status and stream.status[0] else ""
+            yield failure_of(self.channel, kind, stream)
+
+
+class AnonymousEtcdClient(EtcdClient):
+    """It enables authentication, and then sends no token."""
+
+    def __init__(self, port: int) -> None:
+        super().__init__(port)
+        list(self.send([("AuthEnable", b"")]))
+        self.channel.token = b""
+
+
+class GzipEtcdClient(EtcdClient):
+    """It sends on many connections before it reads, so that the server receives their small packets together."""
+
+    CONNECTIONS = 64
+    compress = staticmethod(functools.lru_cache(64)(gzip.compress))
+
+    def __init__(self, port: int) -> None:
+        super().__init__(port)
+        self.channels = [self.enter_context(contextlib.closing(EtcdChannel(port))) for _ in range(self.CONNECTIONS)]
+        for one in self.channels:
+            one.token = self.channel.token + hpack.Encoder().encode([("grpc-encoding", "gzip", True)])
+
+    def send(self, requests: list[Step]) -> Iterator[str]:
+        streams = []
+        for index, (kind, body) in enumerate(requests):
+            one = self.channels[index % self.CONNECTIONS]
+            streams.append((one, kind, one.open(ETCD_METHODS[kind])))
+            one.send(streams[-1][2], self.compress(body), last=True, is_compressed=True)
+        for one in self.channels:
+            one.flush()
+        for one, kind, stream in streams:
+            yield failure_of(one, kind, stream)
 
 
 class LockClient(Client):
@@ -103,6 +142,17 @@ class WordClient(Client):
         for one in sockets:
             with one, one.makefile("rb") as answer:
                 yield self.failure(answer.read())
+
+
+class ConnectClient(WordClient):
+    """It sends ZooKeeper's connect request, and leaves after the response."""
+
+    def send(self, requests: list[Step]) -> Iterator[str]:
+        sockets = [self.enter_context(connect(self.port, WAIT_S)) for _ in requests]
+        for one, (_, body) in zip(sockets, requests):
+            one.sendall(sized(body))
+        for one in sockets:
+            yield self.failure(one.recv(100))
 
 
 class HttpClient(WordClient):
@@ -151,4 +201,7 @@ class ConsoleClient(HttpClient):
 # By protocol: the client, and the name of its port.
 CLIENTS: dict[str, tuple[type[Client], str]] = {
     "zookeeper": (ZooKeeperClient, "zookeeper"), "etcd": (EtcdClient, "etcd"), "locks": (LockClient, "locks"),
-    "word": (WordClient, "zookeeper"), "http": (ConsoleClient, "http"), "etcd-http": (HttpClient, "etcd")}
+    "word": (WordClient, "zookeeper"), "http": (ConsoleClient, "http"), "etcd-http": (HttpClient, "etcd"),
+    "etcd-gzip": (GzipEtcdClient, "etcd"), "etcd-anonymous": (AnonymousEtcdClient, "etcd"),
+    "http-anonymous": (HttpClient, "http"), "zookeeper-connect": (ConnectClient, "zookeeper")}
+CLIENTS |= {f"{protocol}-truncated": client for protocol, client in CLIENTS.items()}

@@ -22,7 +22,7 @@ class Sample(NamedTuple):
     name: str
     body: bytes | Make = b""
     before: Callable[[int], list[Step]] = lambda _: []  # requests that are not measured
-    is_refused: bool = False
+    is_refused: bool | None = False  # None: either outcome is right
     burst: int = 1000
     short_ms: float = 0.5  # for each request: the network and other short steps, which the clock limits
     one_step_ms: float = 0  # for each request, if docs/internals/design/limits.md lists work of it that is not sliced
@@ -192,6 +192,8 @@ LOCKS = [
     Sample("check_sequencer", message(sequencer_1=b"/big")),
     Sample("prepare", prepare),
     Sample("prepare:long", lambda n: prepare(n, 5000), burst=3, one_step_ms=10),
+    Sample("prepare:refused", lambda n: prepare(n, 30_000) + message(change_2=message(path_2=b"/none")),
+           is_refused=True, burst=3, one_step_ms=10),
     Sample("decide", commit, lambda n: [("prepare", prepare(n))]),
     Sample("decide:long", commit, lambda n: [("prepare", prepare(n, 5000))], burst=3, one_step_ms=30),
     *(Sample(kind) for kind in ("list_locks", "list_sessions", "list_promises")),
@@ -222,3 +224,32 @@ SAMPLES = {"zookeeper": ZOOKEEPER, "locks": LOCKS,
            "http": HTTP,
            "etcd-http": [Sample(route, one_step_ms=0.1 * (route == "GET /metrics")) for route in ETCD_ROUTES],
            "etcd": ETCD}
+
+
+def truncated(sample: Sample) -> Sample:
+    return sample._replace(body=lambda n: sample.request(n)[1][:-1] or b"x", before=lambda _: [], is_refused=None)
+
+
+def without_login(sample: Sample) -> Sample:
+    return sample._replace(before=lambda _: [], is_refused=None)
+
+
+def with_size(sample: Sample, size: int) -> Sample:
+    """The padding is an unknown field of the protobuf. Decompressing it is a short step of a few milliseconds."""
+    padding = message(padding_1000=bytes(size))
+    return sample._replace(body=lambda n: sample.request(n)[1] + padding, before=lambda _: [], is_refused=None,
+                           name=f"{sample.name}:{size}", burst=64, short_ms=10)
+
+
+# Other forms of the same requests, by the names of their clients. Those that enable authentication come last.
+FORMS = {
+    **{f"{protocol}-truncated": [*map(truncated, SAMPLES[protocol])]
+       for protocol in ("zookeeper", "locks", "http", "etcd")},
+    "etcd-gzip": [*(sample._replace(before=lambda _: [], is_refused=None) for sample in ETCD),
+                  *(with_size(Sample(kind, named), size) for kind in ("Put", "Range", "Watch", "Authenticate")
+                    for size in (1_000_000, 3_000_000))],
+    "zookeeper-connect": [Sample("connect", struct.pack(">iqiq", 0, 0, 4000, 0) + sized(bytes(16))),
+                          Sample("connect:expired", struct.pack(">iqiq", 0, 0, 4000, 7) + sized(bytes(16)))],
+    "http-anonymous": [*map(without_login, HTTP)],
+    "etcd-anonymous": [without_login(sample) for sample in ETCD if sample.name != "AuthDisable"],
+}
