@@ -134,6 +134,15 @@ TEST_F(FilesTest, Rm) {
   EXPECT_EQ(rm({.name = "/d", .missing_is_good = true}), 0);
 }
 
+TEST_F(FilesTest, RmRemovesMoreNodesThanItHasInFlightAtOnce) {
+  for (const char* directory : {"/t", "/t/a", "/t/b", "/t/b/c"}) {
+    ASSERT_EQ(put(directory, "", {.directory = true}), 0);
+    for (int n = 0; n < 250; ++n) ASSERT_EQ(put(directory + ("/" + std::to_string(n)), ""), 0);
+  }
+  EXPECT_EQ(rm({.name = "/t", .recursive = true}), 0) << errors;
+  EXPECT_EQ(run([&] { run_ls(*this, "/t", false, false); }), kCellRefused);
+}
+
 TEST_F(FilesTest, StatAndAcl) {
   put("/f", "x");
   EXPECT_EQ(run([&] { run_stat(*this, "/f"); }), 0);
