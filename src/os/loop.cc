@@ -139,7 +139,6 @@ void Loop::wait() {
     return;
   }
   ready_.clear();
-  for (Watcher* const watcher : with_input_) ready_.push_back({watcher, EPOLLIN});
   if (count == kEventsMax) {
     for (Watcher* const watcher : always_served_) ready_.push_back({watcher, EPOLLIN | EPOLLOUT});
   }
@@ -149,6 +148,11 @@ void Loop::wait() {
     if (event.data.ptr != nullptr) continue;
     uint64_t wake_ups = 0;
     [[maybe_unused]] const ssize_t n = read(wake_.get(), &wake_ups, sizeof(wake_ups));
+  }
+  // A watcher with two places could get two receives in one call, and then keep the first and handle the second.
+  for (Watcher* const watcher : with_input_) {
+    const auto listed = std::ranges::find(ready_, watcher, &Ready::watcher);
+    (listed != ready_.end() ? *listed : ready_.emplace_back(Ready{watcher, 0})).events |= EPOLLIN;
   }
   dispatch();
   ready_.clear();

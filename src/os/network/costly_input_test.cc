@@ -2,6 +2,8 @@
 #include <deque>
 #include <gtest/gtest.h>
 #include <set>
+#include <sys/epoll.h>
+#include <sys/eventfd.h>
 #include <sys/socket.h>
 #include <thread>
 #include <unistd.h>
@@ -71,6 +73,39 @@ TEST_F(CostlyInput, EachTurnHandlesOneAndLaterInputKeepsItsOrder) {
     turns.insert(client.costly_in);
   }
   EXPECT_EQ(turns.size(), clients.size());
+}
+
+TEST_F(CostlyInput, ReadNowTakesTheKeptBytesAndThenThoseInTheSocket) {
+  for (Client& client : clients) {
+    client.send('b');
+    client.stream->read_now();
+    EXPECT_EQ(client.text, "axb");
+  }
+}
+
+// It is served before the clients, as the mailbox of a network thread is.
+struct Poller final : Watcher {
+  void on_ready(uint32_t) override {
+    std::exchange(poll, [] {})();
+  }
+  std::function<void()> poll;
+};
+
+TEST_F(CostlyInput, AStreamThatIsReadEarlyInATurnGetsOneReceiveInIt) {
+  const Fd ready(eventfd(1, 0));
+  Poller poller;
+  const std::string more = 'x' + std::string(Loop::kSmallBytes - 1, '1') + 'x';
+  poller.poll = [&] {
+    for (Client& client : clients) {
+      client.stream->read_now();
+      EXPECT_EQ(write(client.other_end.get(), more.data(), more.size()), std::ssize(more));
+    }
+  };
+  loop.watch(ready.get(), EPOLLIN, &poller);
+  for (Client& client : clients) client.send('b');
+  run(40);
+  loop.unwatch(ready.get(), &poller);
+  for (const Client& client : clients) EXPECT_TRUE(client.text == "axb" + more);
 }
 
 TEST_F(CostlyInput, AStreamWithInputLeftCanBePausedOrDestroyed) {

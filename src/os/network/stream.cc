@@ -172,6 +172,9 @@ void TcpStream::on_ready(uint32_t events) {
 }
 
 void TcpStream::read_now() {
+  const auto alive = alive_;
+  if (!kept_.empty() && state_ == State::open && reads()) read_some();  // It handles only those bytes.
+  if (!*alive) return;
   if (state_ == State::open && reads()) read_some();
 }
 
