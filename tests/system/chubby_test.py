@@ -163,6 +163,17 @@ def lost(cell, c):
         wait_for(lambda: not pathlib.Path(f"/proc/{command}").exists(), DEADLINE_S, "the end of an orphan")
 
 
+def rm_under_a_handle_limit(_cell, _c):
+    with Cell(1, settings={"conclave.chubby.handles_per_session_max": 4}) as cell:
+        cell.start()
+        cell.wait_serving()
+        c = Commands(cell)
+        for number in range(20):
+            c.good("put", "-p", f"/tree/{number % 2}/{number}", "x")
+        c.good("rm", "-r", "/tree")
+        c.refused(1, "no such node", "ls", "/tree")
+
+
 def election(cell, c):
     c.refused(1, "no such node", "elect", "/leader")
     with c.start("elect", "/leader", "--id", "one", "--", "sh", "-c", "echo $CONCLAVE_SEQUENCER; cat") as one:
@@ -338,6 +349,7 @@ CASES = {
     "zookeeper": zookeeper,
     "locks": locks,
     "lost": lost,
+    "rm_under_a_handle_limit": rm_under_a_handle_limit,
     "election": election,
     "deadlock": deadlock,
     "several": several,

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -81,10 +82,14 @@ class Removal : public std::enable_shared_from_this<Removal> {
  public:
   using Done = std::move_only_function<void(const std::string& name, const CallError* error)>;
 
-  // Each directory removes one child at a time, and more while `*spare` lasts, which the whole tree shares.
-  Removal(Run& run, std::string name, bool recursive, Done done,
-          std::shared_ptr<size_t> spare = std::make_shared<size_t>(200))
-      : run_(run), name_(std::move(name)), recursive_(recursive), done_(std::move(done)), spare_(std::move(spare)) {}
+  // The removals of one tree share this. Each directory removes one child at a time, and more while `spare` lasts.
+  struct Shared {
+    size_t spare = 0;
+    std::optional<std::pair<std::string, CallError>> failure = {};  // No removal begins after the first one.
+  };
+
+  Removal(Run& run, std::string name, bool recursive, std::shared_ptr<Shared> shared, Done done)
+      : run_(run), name_(std::move(name)), recursive_(recursive), shared_(std::move(shared)), done_(std::move(done)) {}
 
   void start() {
     run_.service().open(name_, {.mode = {.read = recursive_, .write = true}},
@@ -106,20 +111,23 @@ class Removal : public std::enable_shared_from_this<Removal> {
     });
   }
   void next() {
+    if (shared_->failure) {
+      if (running_ == 0) end(shared_->failure->first, &shared_->failure->second);
+      return;
+    }
     if (below_.empty() && running_ == 0) return remove();
-    while (!below_.empty() && (running_ == 0 || *spare_ > 0)) {
-      if (running_++ > 0) --*spare_;
+    while (!below_.empty() && (running_ == 0 || shared_->spare > 0)) {
+      if (running_++ > 0) --shared_->spare;
       const std::string child = (name_ == "/" ? "" : name_) + "/" + below_.back().name;
       below_.pop_back();
-      std::make_shared<Removal>(run_, child, true, std::bind_front(&Removal::on_child, shared_from_this()), spare_)
+      std::make_shared<Removal>(run_, child, true, shared_, std::bind_front(&Removal::on_child, shared_from_this()))
           ->start();
     }
   }
   void on_child(const std::string& name, const CallError* error) {
-    if (--running_ > 0) ++*spare_;
-    if (has_failed_) return;
-    has_failed_ = error != nullptr && !is_deleted(error->code);
-    has_failed_ ? done_(name, error) : next();
+    if (--running_ > 0) ++shared_->spare;
+    if (error != nullptr && !is_deleted(error->code) && !shared_->failure) shared_->failure.emplace(name, *error);
+    next();
   }
   void remove() {
     run_.service().remove(handle_, [self = shared_from_this()](const Outcome<void>& removed) {
@@ -127,23 +135,36 @@ class Removal : public std::enable_shared_from_this<Removal> {
       const bool has_children = !removed && removed.error().code == CallCode::not_empty;
       if (has_children && self->recursive_ && !self->is_listed_) return self->list();
       if (!removed) return self->end(removed.error());
-      self->run_.service().close(self->handle_, nullptr);
-      self->done_(self->name_, nullptr);
+      self->end(self->name_, nullptr);
     });
   }
-  void end(const CallError& error) { done_(name_, &error); }
+  void end(const CallError& error) { end(name_, &error); }
+  void end(const std::string& name, const CallError* error) {
+    if (handle_ != HandleId()) run_.service().close(handle_, nullptr);
+    done_(name, error);
+  }
 
   Run& run_;
   std::string name_;
   bool recursive_;
   bool is_listed_ = false;
+  std::shared_ptr<Shared> shared_;
   Done done_;
-  std::shared_ptr<size_t> spare_;
   size_t running_ = 0;  // children that are being removed
-  bool has_failed_ = false;
   HandleId handle_;
   Directory below_;
 };
+
+// A limit on handles may refuse the parallel removals, so what is left is then removed one node at a time.
+void remove_tree(Run& run, const RemoveOptions& options, size_t spare) {
+  const auto shared = std::make_shared<Removal::Shared>(spare);
+  const auto done = [&run, options, spare, shared](const std::string& name, const CallError* error) {
+    if (error == nullptr || (is_deleted(error->code) && options.missing_is_good)) return run.finish(kCellDone);
+    if (spare > 0 && shared->failure && error->code == CallCode::bad_argument) return remove_tree(run, options, 0);
+    run.fail(name, *error);
+  };
+  std::make_shared<Removal>(run, options.name, options.recursive, shared, done)->start();
+}
 
 // Lists a directory. With `recursive` the listing also has everything below it, by relative names.
 class Listing : public std::enable_shared_from_this<Listing> {
@@ -235,14 +256,8 @@ void run_put(Run& run, PutOptions options) {
 }
 
 void run_rm(Run& run, const RemoveOptions& options) {
-  std::make_shared<Removal>(run, options.name, options.recursive,
-                            [&run, options](const std::string& name, const CallError* error) {
-                              if (error == nullptr || (is_deleted(error->code) && options.missing_is_good)) {
-                                return run.finish(kCellDone);
-                              }
-                              run.fail(name, *error);
-                            })
-      ->start();
+  constexpr size_t kParallelMax = 32;
+  remove_tree(run, options, kParallelMax - 1);
 }
 
 void run_stat(Run& run, const std::string& name) {

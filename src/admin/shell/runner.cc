@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <fmt/ranges.h>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -43,10 +44,32 @@ std::string join(std::string_view parent, std::string_view name) {
 }
 
 // Returns the paths from `first` on that are sent to the server together, so that they share round trips and disk
-// syncs.
+// syncs. The batches grow, so that little is changed after an early refusal.
 Access::Paths batch_at(const std::vector<std::string>& paths, size_t first) {
   constexpr size_t kBatchMax = 500;
-  return Access::Paths(paths).subspan(first, std::min(kBatchMax, paths.size() - first));
+  return Access::Paths(paths).subspan(first, std::min({kBatchMax, first + 1, paths.size() - first}));
+}
+
+// Calls `send(batch)` until one of its outcomes is a failure, and `on_done(path, outcome)` for each success. Returns
+// the first failure.
+template <class Send, class OnDone>
+std::optional<CommandResult> change_each(const std::vector<std::string>& paths, std::optional<ErrorCode> harmless,
+                                         Send send, OnDone on_done) {
+  std::optional<CommandResult> failure;
+  size_t changes = 0;
+  for (size_t next = 0; next < paths.size() && !failure;) {
+    for (const auto& outcome : send(batch_at(paths, next))) {
+      const std::string& path = paths[next++];
+      if (outcome) {
+        ++changes;
+        on_done(path, outcome);
+      } else if (!failure && outcome.error() != harmless) {
+        failure = failed(outcome.error(), path);
+      }
+    }
+  }
+  if (failure && changes > 0) failure->error += fmt::format("; {} of {} nodes were changed", changes, paths.size());
+  return failure;
 }
 
 // The path and everything below it, parents before children, names in order. A node that vanishes meanwhile is left
@@ -161,13 +184,10 @@ CommandResult run_deleteall(const Command& command, Access& access) {
     });
   }
   size_t count = 0;
-  for (size_t next = 0; next < paths->size();) {
-    for (const auto& removed : access.remove_each(batch_at(*paths, next))) {
-      const std::string& path = (*paths)[next++];
-      if (!removed && removed.error() != ErrorCode::no_node) return failed(removed.error(), path);
-      if (removed) ++count;
-    }
-  }
+  const auto failure = change_each(
+      *paths, ErrorCode::no_node, [&](Access::Paths batch) { return access.remove_each(batch); },
+      [&](const std::string&, const auto&) { ++count; });
+  if (failure) return *failure;
   if (command.json) return printed(about_json(root, fmt::format("\"deleted\":{}", count)));
   return printed(fmt::format("Deleted {} node{}\n", count, count == 1 ? "" : "s"));
 }
@@ -204,13 +224,10 @@ CommandResult run_set_acl(const Command& command, Access& access) {
   }
   std::string out;
   const auto version = static_cast<int32_t>(command.number('v', client::kAnyVersion));
-  for (size_t next = 0; next < paths.size();) {
-    for (const auto& stat : access.set_acl_of_each(batch_at(paths, next), *acl, version)) {
-      const std::string& path = paths[next++];
-      if (!stat) return failed(stat.error(), path);
-      out += changed(command, path, *stat);
-    }
-  }
+  const auto failure = change_each(
+      paths, std::nullopt, [&](Access::Paths batch) { return access.set_acl_of_each(batch, *acl, version); },
+      [&](const std::string& path, const auto& stat) { out += changed(command, path, *stat); });
+  if (failure) return *failure;
   return printed(std::move(out));
 }
 

@@ -140,7 +140,17 @@ TEST_F(ShellRunner, ATreeIsListedAndDeletedInBatches) {
   for (int n = 0; n < 2000; ++n) access.nodes["/t/a/" + std::to_string(n)] = "";
   access.batches = 0;
   EXPECT_EQ(output("deleteall /t"), "Deleted 2004 nodes\n");
-  EXPECT_LT(access.batches, 20);
+  EXPECT_LT(access.batches, 30);
+}
+
+TEST_F(ShellRunner, DeleteallStopsAfterTheBatchOfARefusalAndSaysHowFarItGot) {
+  access.nodes["/t"] = "";
+  for (int n = 100; n < 200; ++n) access.nodes["/t/" + std::to_string(n)] = "";
+  access.undeletable = "/t/199";
+  EXPECT_THAT(run("deleteall /t").error, testing::StartsWith("/t/199: "));
+  EXPECT_TRUE(access.nodes.contains("/t/198"));
+  access.undeletable = "/t/195";
+  EXPECT_THAT(run("deleteall /t").error, testing::EndsWith("; 6 of 101 nodes were changed"));
 }
 
 TEST_F(ShellRunner, CreateModes) {

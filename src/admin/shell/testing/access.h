@@ -30,6 +30,7 @@ class FakeAccess final : public Access {
   }
   Outcome<void> remove(std::string_view path, int32_t version) override {
     if (version > 0) return std::unexpected(client::ErrorCode::bad_version);
+    if (path == undeletable) return std::unexpected(client::ErrorCode::no_auth);
     if (!names(path).empty()) return std::unexpected(client::ErrorCode::not_empty);
     if (nodes.erase(std::string(path)) == 0) return std::unexpected(client::ErrorCode::no_node);
     return {};
@@ -86,6 +87,7 @@ class FakeAccess final : public Access {
   }
 
   int batches = 0;
+  std::string undeletable;
   std::map<std::string, std::string, std::less<>> nodes = {{"/", ""}, {"/zookeeper", ""}};
   std::map<std::string, client::Acl> acls;
   client::CreateOptions last_options;
