@@ -288,6 +288,18 @@ TEST_F(HelloTest, AnOpenThatAnInheritedAclRefusesLeavesNoNode) {
       one.call(TestClient::open_call(3, "/drop/f", wire::MODE_WRITE, wire::Open::IF_MISSING)).opened().created());
 }
 
+TEST_F(HelloTest, AnAclFileCanProtectItselfFromItsCreation) {
+  lead();
+  TestClient one = client();
+  one.make_directory(1, "/acl");
+  wire::Call create = TestClient::open_call(2, "/acl/admins", kReadWrite, wire::Open::MUST);
+  create.mutable_open()->mutable_acl()->set_write("admins");
+  create.mutable_open()->set_contents("ip:10.9.9.9\n");
+  EXPECT_EQ(one.call(create).code(), wire::PERMISSION_DENIED);
+  create.mutable_open()->set_contents("ip:10.0.0.1\n");
+  EXPECT_EQ(one.call(create).code(), wire::OK);
+}
+
 TEST_F(HelloTest, CH_26_CredentialsThatMakeNoSenseAreRefused) {
   lead();
   for (const auto& [scheme, secret] :

@@ -56,7 +56,8 @@ void OpenCalls::open(const AskedPtr& asked) {
   } else if (const size_t count = handles_.count(asked->session); count >= settings_.limits.handles_max) {
     return replies_.answer(
         *asked, wire::BAD_ARGUMENT,
-        fmt::format("the session has {} handles open, which is the limit (chubby.handles_per_session_max)", count));
+        fmt::format("the session has {} handles open, which is the limit (chubby.handles_per_session_max)",
+                    settings_.limits.handles_max));
   } else if (!has_room_for_handle(executor_.memory(), count) && requests_.done_before(*asked) == nullptr) {
     return replies_.answer(*asked, wire::BAD_ARGUMENT, no_room_for_handles(count));
   }

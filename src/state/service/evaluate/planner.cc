@@ -109,10 +109,6 @@ std::expected<FactBody, Code> Planner::plan(const CreateRequest& op) {
   NodeState child_scratch;
   if (overlay_.find(path, &child_scratch) != nullptr) return refuse(Code::node_exists);
   if (!may_have_children((*parent)->kind)) return refuse(Code::no_children_for_ephemerals);
-  for (const Permission needed : {kRead, kWrite, kAdmin}) {
-    if ((op.creator_needs & needed) == 0 || settings_.skip_acl) continue;
-    if (!acl_permits(*acl, needed, request_.identities, overlay_)) return refuse(Code::no_auth);
-  }
   const auto bytes = static_cast<int64_t>(op.data.size());
   if (const Code code = check_quota(path, bytes, 1); code != Code::ok) return refuse(code);
 
@@ -144,6 +140,10 @@ std::expected<FactBody, Code> Planner::plan(const CreateRequest& op) {
           .acl = std::move(shared_acl)};
   if (op.kind == NodeKind::ephemeral) overlay_.note_ephemeral(fact.owner, fact.path);
   if (overlay_.keeps_data(fact.path)) node.data = std::make_shared<const Bytes>(op.data);
+  // This comes after the creation, because an ACL file can be named in its own ACL. A refusal rolls the creation back.
+  for (const Permission needed : {kRead, kWrite, kAdmin}) {
+    if ((op.creator_needs & needed) != 0 && !permitted(node, needed)) return refuse(Code::no_auth);
+  }
   if (settings_.enforce_quota) {
     overlay_.note_created(fact.path);
     if (const auto subtree = quota_stat_subtree(fact.path)) start_figures(*subtree);
