@@ -255,24 +255,26 @@ def cut_off_holder(stage, path):
     client("held", path, gives=0)
 
 
+def time_of(client, *words):
+    client(*words)
+    return time.monotonic()
+
+
 @case(DIRECT)
 def notice_before_takeover(stage, path):
     """A busy machine can delay one notice, but a client that notifies too late does so every time."""
-    for attempt in range(3):
-        name = f"{path}-{attempt}"
+    margins = []
+    while len(margins) < 5 and max(margins, default=0) < SHORT_S / 12:
+        name = f"{path}-{len(margins)}"
         rival, (client, relay) = stage.rival(), stage.relayed(SHORT_S)
         client("lock", name, "x")
         with concurrent.futures.ThreadPoolExecutor(1) as pool:
-            takeover = pool.submit(rival, "lock", name, "x")
+            takeover = pool.submit(time_of, rival, "lock", name, "x")
             relay.is_cut = True
-            client("told", name)
-            is_in_order, told = not takeover.done(), time.monotonic()
-            takeover.result()
-        expect_within(told - time.monotonic(), -SHORT_S / 12, "the notice, counted from the takeover,")
+            told = time_of(client, "told", name)
+            margins.append(takeover.result() - told)
         relay.heal()
-        if is_in_order:
-            return
-    expect(False, f"{stage.kind} was told three times after its rival had the lock")
+    expect(max(margins) >= SHORT_S / 12, f"{stage.kind} was told only {margins} s before its rival had the lock")
 
 
 @case()
