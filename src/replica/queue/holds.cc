@@ -1,4 +1,4 @@
-#include "replica/requests/holds.h"
+#include "replica/queue/holds.h"
 
 #include <algorithm>
 #include <iterator>

@@ -19,8 +19,8 @@
 #include "base/ids.h"
 #include "base/time.h"
 #include "env/clock.h"
-#include "replica/requests/line.h"
-#include "replica/requests/taken_request.h"
+#include "replica/queue/line.h"
+#include "replica/queue/taken_request.h"
 #include "state/txn/transaction.h"
 
 namespace conclave::replica {

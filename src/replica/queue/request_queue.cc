@@ -1,4 +1,4 @@
-#include "replica/requests/request_queue.h"
+#include "replica/queue/request_queue.h"
 
 #include <utility>
 

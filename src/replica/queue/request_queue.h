@@ -20,8 +20,8 @@
 #include <vector>
 
 #include "env/clock.h"
-#include "replica/requests/holds.h"
-#include "replica/requests/taken_request.h"
+#include "replica/queue/holds.h"
+#include "replica/queue/taken_request.h"
 
 namespace conclave::replica {
 

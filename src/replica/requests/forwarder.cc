@@ -7,7 +7,7 @@
 #include "base/log.h"
 #include "base/plant.h"
 #include "base/probe.h"
-#include "replica/requests/line.h"
+#include "replica/queue/line.h"
 #include "wire/peer/frame.h"
 
 namespace conclave::replica {

@@ -15,11 +15,11 @@
 #include "env/clock.h"
 #include "replica/leases/deadlines.h"
 #include "replica/options.h"
+#include "replica/queue/request_queue.h"
 #include "replica/requests/config_node.h"
 #include "replica/requests/confirmations.h"
 #include "replica/requests/master_ports.h"
 #include "replica/requests/offers.h"
-#include "replica/requests/request_queue.h"
 #include "replica/requests/streams.h"
 #include "state/service/evaluate/evaluator.h"
 

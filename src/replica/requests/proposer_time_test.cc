@@ -332,7 +332,7 @@ TEST_F(ProposerTest, ASyncOvertakesRequestsThatWaitForRoom) {
   EXPECT_EQ(answers[0].second.after_index, Index(9));
 }
 
-TEST_F(ProposerTest, ClientsAreServedWhileManyLeasesOfKeysExpire) {
+TEST_F(ProposerTest, M9_ClientsAreServedWhileManyLeasesOfKeysExpire) {
   options.evaluator.epoch_counter_high = 100'000;
   begin();
   uint64_t number = 0;

@@ -12,7 +12,7 @@
 
 #include "absl/container/btree_map.h"
 #include "base/ids.h"
-#include "replica/requests/taken_request.h"
+#include "replica/queue/taken_request.h"
 #include "wire/peer/request_messages.h"
 
 namespace conclave::replica {

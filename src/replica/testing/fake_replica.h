@@ -16,8 +16,8 @@
 #include <vector>
 
 #include "env/executor.h"
+#include "replica/queue/line.h"
 #include "replica/replica_port.h"
-#include "replica/requests/line.h"
 #include "replica/testing/fake_copy.h"
 #include "state/service/evaluate/evaluator.h"
 #include "state/txn/testing/stored.h"
