@@ -164,7 +164,7 @@ def lost(cell, c):
 
 
 def rm_under_a_handle_limit(_cell, _c):
-    with Cell(1, settings={"conclave.chubby.handles_per_session_max": 4}) as cell:
+    with Cell(settings={"conclave.chubby.handles_per_session_max": 4}) as cell:
         cell.start()
         cell.wait_serving()
         c = Commands(cell)

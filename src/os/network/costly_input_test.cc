@@ -102,6 +102,7 @@ TEST_F(CostlyInput, AStreamThatIsReadEarlyInATurnGetsOneReceiveInIt) {
     }
   };
   loop.watch(ready.get(), EPOLLIN, &poller);
+  for (size_t i = 0; i < 4; ++i) clients[i].stream->read_now();  // These make the loop receive together.
   for (Client& client : clients) client.send('b');
   run(40);
   loop.unwatch(ready.get(), &poller);

@@ -144,9 +144,10 @@ TEST_P(DecisionAfterElectionTest, TheRecordDoesNotWaitForAWriteFromTheFormerMast
   ASSERT_EQ(one.call(prepare_call("t", {change(wire::Change::SET_CONTENTS, "/a", "2")})).code(), wire::OK);
   replica.hold = true;
   one.ask(TestClient::set_call(1, "3"));
-  fail_over();
+  replica.put_aside();
   replica.hold = false;
-  replica.let_go();  // The write now waits for the decision.
+  fail_over();
+  replica.bring_back();  // The write now waits for the decision.
   TestClient again = come_back(one);
   wire::Call decision = TestClient::set_call(3, "committed");
   decision.mutable_set_contents()->set_generation(record.stat().content_generation());
