@@ -45,7 +45,7 @@ class CostlyInput : public testing::Test {
   void SetUp() override {
     for (int i = 0; i < 8; ++i) clients.emplace_back(loop, turn).send('a');
     run(8);
-    for (Client& client : clients) client.send('x');
+    for (const Client& client : clients) client.send('x');
     run(1);
   }
   void run(int turns) {
@@ -103,7 +103,7 @@ TEST_F(CostlyInput, AStreamThatIsReadEarlyInATurnGetsOneReceiveInIt) {
   };
   loop.watch(ready.get(), EPOLLIN, &poller);
   for (size_t i = 0; i < 4; ++i) clients[i].stream->read_now();  // These make the loop receive together.
-  for (Client& client : clients) client.send('b');
+  for (const Client& client : clients) client.send('b');
   run(40);
   loop.unwatch(ready.get(), &poller);
   for (const Client& client : clients) EXPECT_TRUE(client.text == "axb" + more);

@@ -59,10 +59,8 @@ Result<ServerMessage> decode_lazily(BytesView in, LongDirectory* directory) {
   Bytes head;
   size_t size = 0;
   ServerMessage message;
-  if (!read_entries(in, &head, [&size](const Directory::Entry&) { ++size; }) || size == 0 ||
-      !parse_quietly(head, message.mutable_reply())) {
-    return decode_server_message(in);
-  }
+  const bool is_read = read_entries(in, &head, [&size](const Directory::Entry&) { ++size; });
+  if (!is_read || size == 0 || !parse_quietly(head, message.mutable_reply())) return decode_server_message(in);
   message.mutable_reply()->mutable_directory();
   directory->encoded_ = in;
   directory->size_ = size;

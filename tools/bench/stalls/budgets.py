@@ -144,8 +144,9 @@ def check_all(state: State, threads: int, chosen: list[tuple[str, Sample]]) -> l
     with cell.servers, trial.clients:
         cell.start()
         fill(trial, state)
-        return [check(cell, protocol, sample, count) for protocol, sample in chosen
-                for count in ((sample.burst,) if protocol in FORMS else (1, sample.burst))]
+        passed = [check(cell, protocol, sample, count) for protocol, sample in chosen
+                  for count in ((sample.burst,) if protocol in FORMS else (1, sample.burst))]
+    return passed
 
 
 def main() -> int:
