@@ -1,4 +1,4 @@
-// Keeps track of the text of /zookeeper/config during one mastership, including a text that is proposed and not yet
+// Tracks the text of /zookeeper/config during one mastership, including a text that is proposed and not yet
 // applied. A client's reconfig writes that node, and so does Housekeeping. Loop thread only.
 #pragma once
 

@@ -53,7 +53,7 @@ class Range final : public Selection {
   Scan scan_;
   std::unique_ptr<Sorted> sorted_;         // null: in the order of keys
   std::unique_ptr<StretchWalk> counting_;  // null: the count is not due, or is complete
-  // Of a page: its first key, the first one after it, and the number of keys in between, with the first one.
+  // A page begins at first_, and the next page at next_. passed_ counts the keys before next_.
   const Key* first_ = nullptr;
   const Key* next_ = nullptr;
   int64_t passed_ = 0;
