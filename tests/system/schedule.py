@@ -94,6 +94,8 @@ RUNS = {
     "faults": [Run(FULL, 300),
                Run(ENGINES, 300, only=("runs",))],
     "flow": [Run(FULL, 120, "--seconds 4")],
+    "formats": [Run(FULL, 120, SEED),
+                Run(ENGINES, 900, f"--rounds 3 --requests 300 --restarts 3 --reap {SEED}", label="long")],
     "gateway": [Run(FULL, 300),
                 Run(LATENCY, 120, only=("refusals", "survives", "stops"))],
     "group": [Run(FULL, 150, SEED)],
