@@ -17,7 +17,6 @@ from harness.cell import ROOT, EnsembleError
 from processes import DEADLINE_S, JAVA_OPTIONS, Processes, output, until
 from services import PASSWORD, USER
 
-PAUSE_S = 0.2  # between two units of work
 NODES = ("one", "two")
 # These faults break connections to the service.
 DISCONNECTING = "kill hang replace upgrade kill-each hang-each kill-all old-token cut-off"
@@ -37,7 +36,11 @@ class Expected(NamedTuple):
 
 
 TLS_RESET = Expected("ClientCnxnSocketNetty Unexpected throwable.*Connection reset",
-                     "A replica stopped with unread requests. Without TLS, the Java client only warns about this.")
+                     "A replica stopped with unread requests. Without TLS, the Java client only warns about this.",
+                     f"{DISCONNECTING} expiry")
+# The step `expiry` stands for any step of a migration in which sessions are allowed to expire.
+EXPIRED = Expected(r"Session(Expired|Timeout)Exception|Session expired|session has been expired",
+                   "The client learns that its session has expired.", "expiry")
 
 
 class Scenario(NamedTuple):
@@ -80,6 +83,9 @@ class Application(Processes):
     api = "zookeeper"
     secure = {"tls": True, "login": "sasl"}
     scenarios = [Scenario("kill hang replace failover"), Scenario("upgrade", {"previous_release": True})]
+    first_service = None  # the class of the service, if the application does not start on a cell or its peer
+    is_procedure = False  # whether each step needs the steps before it
+    pause_s = 0.2  # between two units of work
     observe_s = 5  # how long the application is observed after a fault
     record_start = r"\d{4}.\d\d.\d\d "
     # An expired session, a refused login and an uncaught exception are errors at any log level.
@@ -90,6 +96,7 @@ class Application(Processes):
         self.service, self.faults = service, faults
         self.acknowledged = set()
         self.progress = []  # the times at which work was acknowledged
+        self.problems = []  # These fail the current step, but let the scenario continue.
         self.records_read = {}
         self.ended = threading.Event()
         self.threads, self.thread_errors = [], []
@@ -130,7 +137,7 @@ class Application(Processes):
     def repeat(self, action):
         def run():
             try:
-                while not self.ended.wait(PAUSE_S):
+                while not self.ended.wait(self.pause_s):
                     action()
             except Exception as error:
                 self.thread_errors.append(error)
@@ -138,15 +145,18 @@ class Application(Processes):
         self.threads[-1].start()
 
     def begin(self):
+        self.service.start()
+        self.service.master()
+        self.start()
+        self.start_work()
+
+    def start_work(self):
         def work():
             if new := set(self.work(next(numbers))) - self.acknowledged:
                 self.acknowledged = self.acknowledged | new
                 self.progress.append(time.monotonic())
 
         numbers = itertools.count()
-        self.service.start()
-        self.service.master()
-        self.start()
         self.repeat(work)
 
     def keep_working(self, seconds=0, units=5):

@@ -11,13 +11,14 @@ import signal
 import socket
 import ssl
 
+from kazoo.client import KazooClient
+
 from harness import released
 from harness.cache import package_file
 from harness.cases import Failed
 from harness.cell import conclave_binary
 from harness.certificates import Authority
 from harness.debian_packages import PEER_SUITE, etcd_program, fetch_zookeeper
-from harness.kazoo_clients import Kazoo
 from harness.network import SWITCH, address
 from harness.superuser import AS_SUPER, SUPER, SUPER_DIGEST
 from harness.zk_ensemble import class_path
@@ -26,6 +27,7 @@ from processes import DEADLINE_S, JAVA_OPTIONS, Processes, output, until
 MACHINES = range(1, 7)
 USER, PASSWORD = "application", "secret"
 LOGIN_MODULE = "org.apache.zookeeper.server.auth.DigestLoginModule required"
+TLS_VERSIONS = {"ssl.enabledProtocols": "TLSv1.2,TLSv1.3"}  # Flink and Kafka use TLS 1.2, which ZooKeeper 3.9 disables.
 
 
 @dataclasses.dataclass(frozen=True)
@@ -64,6 +66,8 @@ class Secrets:
 
 class Service(Processes):
     """A subclass provides `command(number)` and `swap(old, new)`, which replaces a member."""
+
+    binary = None  # the `conclave` program of a service that runs it
 
     def __init__(self, directory, network, secrets, setup, members=(1, 2, 3)):
         super().__init__(directory)
@@ -109,6 +113,25 @@ class Service(Processes):
                     for line in listed.splitlines() for number in self.members
                     if f"pid={pid}," in line and re.search(rf"{address(number)}]?:{self.port} ", line)]
         return min(until(connections, f"process {pid} is connected"))[1]
+
+    def client(self, hosts):
+        """Returns a connected ZooKeeper client of the superuser, which reconnects without delay."""
+        logging.getLogger("kazoo").setLevel(logging.CRITICAL)  # It logs each broken connection.
+        sasl = {"mechanism": "DIGEST-MD5", "username": USER, "password": PASSWORD}
+        client = KazooClient(hosts, 30, connection_retry={"max_tries": -1, "delay": 0.02, "max_delay": 0.02},
+                             auth_data=[("digest", SUPER)], use_ssl=self.setup.tls, ca=self.secrets.authority,
+                             certfile=self.secrets.certificate, keyfile=self.secrets.key,
+                             sasl_options=sasl if self.setup.login == "sasl" else None)
+        client.start(DEADLINE_S)
+        return client
+
+    def tls_options(self, prefix):
+        return [f"{prefix}-ca", self.secrets.authority, f"{prefix}-cert", self.secrets.certificate,
+                f"{prefix}-key", self.secrets.key] * self.setup.tls
+
+    def administer(self, *arguments):
+        output(self.binary, *arguments, "--servers", self.hosts(self.zookeeper_port), "--timeout", DEADLINE_S,
+               *AS_SUPER, *self.tls_options("--tls"))
 
     def etcdctl(self, words, *numbers):
         secrets = self.secrets
@@ -214,14 +237,6 @@ class Cell(Service):
             return [self.binary, "server", "--zoo-cfg", self.zoo_cfg(number, users)]
         return [self.binary, "server", "--config", self.toml(number)]
 
-    def tls_options(self, prefix):
-        return [f"{prefix}-ca", self.secrets.authority, f"{prefix}-cert", self.secrets.certificate,
-                f"{prefix}-key", self.secrets.key] * self.setup.tls
-
-    def administer(self, *arguments):
-        output(self.binary, *arguments, "--servers", self.hosts(self.zookeeper_port), "--timeout", DEADLINE_S,
-               *AS_SUPER, *self.tls_options("--tls"))
-
     def swap(self, old, new):
         self.start(new)
         self.administer("member", "replace", old, f"{new}={address(new)}:2888;{address(new)}:2181")
@@ -241,18 +256,12 @@ class ZooKeeper(Service):
 
     def command(self, number):
         users = [f"-Djava.security.auth.login.config={self.secrets.jaas}"] * (self.setup.login == "sasl")
-        versions = {"ssl.enabledProtocols": "TLSv1.2,TLSv1.3"}  # Flink's client uses TLS 1.2.
         return ["java", *JAVA_OPTIONS, *users, "-cp", class_path(self.install()),
-                "org.apache.zookeeper.server.quorum.QuorumPeerMain", self.zoo_cfg(number, versions)]
+                "org.apache.zookeeper.server.quorum.QuorumPeerMain", self.zoo_cfg(number, TLS_VERSIONS)]
 
     def swap(self, old, new):
         self.start(new)
-        logging.getLogger("kazoo").setLevel(logging.ERROR)  # The change may close its connection.
-        sasl = {"mechanism": "DIGEST-MD5", "username": USER, "password": PASSWORD}
-        client = Kazoo(f"{address(self.master())}:{self.port}", auth_data=[("digest", SUPER)], use_ssl=self.setup.tls,
-                       ca=self.secrets.authority, certfile=self.secrets.certificate, keyfile=self.secrets.key,
-                       sasl_options=sasl if self.setup.login == "sasl" else None)
-        client.start()
+        client = self.client(f"{address(self.master())}:{self.port}")
         try:  # An incremental change would need an unencrypted client port.
             client.retry(client.reconfig, None, None, ",".join(self.server_line(n) for n in self.members if n != old))
         finally:
