@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 
+#include "wire/apache/checksum.h"
 #include "wire/apache/data_files.h"
 #include "wire/apache/log.h"
 #include "wire/apache/packet.h"
@@ -171,6 +172,12 @@ TEST(SnapshotTest, LengthsPastTheLimitAreRefusedAtOnce) {
   SnapshotReader reader(SnapshotForm::file);
   BytesView in = bytes;
   EXPECT_FALSE(reader.next(&in));
+}
+
+TEST(TreeDigestTest, NullDataCountsAsEmpty) {
+  EXPECT_EQ(node_digest("/a", BytesView(), {}), node_digest("/a", "", {}));
+  EXPECT_NE(node_digest("/a", BytesView(), {}), node_digest("/b", BytesView(), {}));
+  EXPECT_EQ(adler_32(BytesView(), 77), 77u);
 }
 
 TEST(TreeDigestTest, Nodes) {

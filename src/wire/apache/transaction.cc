@@ -101,8 +101,15 @@ bool read_multi(Reader& in, Multi* out) {
     MultiPart part{.type = in.get<OpCode>(), .body = {}};
     Reader body(in.get<BytesView>());
     if (!in.ok()) break;
-    if (!read_part(part.type, body, &part.body)) return false;
-    if (!body.done()) in.fault();
+    if (part.type == OpCode::error && body.rest().size() > sizeof(ErrorCode)) {
+      // When ZooKeeper applies a failed multi, it changes the type of the parts before the failure, but not their
+      // bodies. A follower that logs the transaction afterwards stores them like that.
+      part.body = Refusal{ErrorCode::ok};
+    } else if (!read_part(part.type, body, &part.body)) {
+      return false;
+    } else if (!body.done()) {
+      in.fault();
+    }
     out->parts.push_back(std::move(part));
   }
   return true;

@@ -139,6 +139,17 @@ Result<Transaction> close_session(Bytes* bytes, BytesView rest) {
   return decode_transaction(*bytes);
 }
 
+// A follower that logs a failed multi after it has applied it has changed the types of the parts, but not their bodies.
+TEST(TransactionTest, FailedMultiAsASlowFollowerStoresIt) {
+  const MultiPart failure{OpCode::error, Refusal{ErrorCode::node_exists}};
+  const TransactionHeader header{.session = kSession, .xid = 1, .zxid = Zxid(7), .type = OpCode::multi};
+  Bytes bytes;
+  encode({.header = header, .body = Multi{{{OpCode::error, Check{"/epoch", 0}}, failure}}, .digest = {}}, &bytes);
+  const auto read = decode_transaction(bytes);
+  ASSERT_TRUE(read) << read.error().message;
+  EXPECT_TRUE(std::get<Multi>(read->body) == (Multi{{{OpCode::error, Refusal{ErrorCode::ok}}, failure}}));
+}
+
 TEST(TransactionTest, CloseSessionWithoutItsNodes) {
   Bytes bytes;
   const auto of_35 = close_session(&bytes, {});

@@ -14,6 +14,7 @@ struct DigestStat : NodeStat {
 };
 
 uLong add(uLong crc, BytesView bytes) {
+  if (bytes.empty()) return crc;  // zlib restarts the checksum when it gets a null pointer.
   return crc32_z(crc, reinterpret_cast<const Bytef*>(bytes.data()), bytes.size());
 }
 
