@@ -33,7 +33,7 @@ constexpr std::string_view kVotes = "every voter has one vote: groups and weight
 
 constexpr IgnoredKey kIgnored[] = {
     {"electionAlg", kElection},
-    {"electionPortBindRetry", kElection},
+    {"electionPortBindRetry", "the server exits if it cannot bind a port, so that its service manager restarts it"},
     {"cnxTimeout", kElection},
     {"quorumCnxnTimeoutMs", kElection},
     {"fastleader.*", kElection},
