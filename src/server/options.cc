@@ -58,6 +58,13 @@ state::EvaluatorSettings evaluator_settings(const Configuration& configuration) 
   state::EvaluatorSettings settings = configuration.replica.options.evaluator;
   settings.transaction_bytes_max =
       kFactGrowth * configuration.clients.options.limits.frame_bytes_max + kFactOverheadBytes;
+  // A trusted proxy of the lock service may vouch for users of either kind.
+  if (!configuration.locks.options.proxies.empty()) return settings;
+  const LoginSettings& login = configuration.login;
+  if (!login.sasl_offered() && !login.has_sasl_provider && login.lock_users.empty()) {
+    settings.disabled_schemes.emplace_back("sasl");
+  }
+  if (!configuration.tls.offered()) settings.disabled_schemes.emplace_back("x509");
   return settings;
 }
 

@@ -46,6 +46,8 @@ void settle_zoo_keys(LoginSettings& login, settings::Report& report) {
     const std::string_view key = settings::without_prefix(property.key);
     const settings::SourceLine where = report.line_of(property);
     if (key.starts_with(kFurtherSuperUser)) login.super_users.emplace_back(settings::trim(property.value));
+    login.has_sasl_provider |=
+        key.starts_with("authProvider.") && property.value.contains("SASLAuthenticationProvider");
     if (key != kSaslRequired) continue;
     const auto on = settings::parse_boolean(property.value);
     if (!on) report.error(where, fmt::format("{}: {}", property.key, on.error().message));

@@ -21,6 +21,7 @@ struct LoginSettings {
   std::string super_subject;
   bool required = false;
   std::vector<std::string> schemes;
+  bool has_sasl_provider = false;  // zoo.cfg names ZooKeeper's provider, which makes `sasl` ACLs valid there
 
   bool sasl_offered() const { return !users.empty() || !keytab.empty(); }
 };

@@ -44,6 +44,17 @@ bool is_instance(const NodeState& node, Zxid instance) {
   return instance == Zxid() || instance == node.czxid;
 }
 
+std::expected<Acl, Code> stored_acl(const Acl& acl, const Request& request, const EvaluatorSettings& settings) {
+  const auto is_disabled = [&settings](const AclEntry& entry) {
+    return std::ranges::find(settings.disabled_schemes, entry.scheme) != settings.disabled_schemes.end();
+  };
+  const auto is_super = [](const Identity& identity) { return identity.scheme == "super"; };
+  if (std::ranges::any_of(acl, is_disabled) && std::ranges::none_of(request.identities, is_super)) {
+    return std::unexpected(Code::invalid_acl);
+  }
+  return fix_up_acl(acl, request.identities);
+}
+
 }  // namespace
 
 Code Planner::check_session() const {
@@ -85,7 +96,7 @@ std::expected<FactBody, Code> Planner::plan(const CreateRequest& op) {
   if (op.kind == NodeKind::ephemeral && request_.session == SessionId())
     return refuse(Code::ephemeral_on_local_session);
   if (!has_parent_form(op.path)) return refuse(Code::bad_arguments);
-  auto acl = op.inherit_acl || for_cell_ ? op.acl : fix_up_acl(op.acl, request_.identities);
+  auto acl = op.inherit_acl || for_cell_ ? op.acl : stored_acl(op.acl, request_, settings_);
   if (!acl) return refuse(acl.error());
   const std::string_view parent_at = parent_path(op.path);
   NodeState scratch;
@@ -215,7 +226,7 @@ std::expected<SetDataTxn, Code> Planner::set_data(const std::string& path, Bytes
 std::expected<FactBody, Code> Planner::plan(const SetAclRequest& op) {
   if (const Code code = check_session(); code != Code::ok) return refuse(code);
   if (!valid_path(op.path)) return refuse(Code::bad_arguments);
-  auto acl = fix_up_acl(op.acl, request_.identities);
+  auto acl = stored_acl(op.acl, request_, settings_);
   if (!acl) return refuse(acl.error());
   NodeState scratch;
   const auto node = need(op.path, kAdmin, &scratch);
