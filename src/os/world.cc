@@ -46,14 +46,18 @@ Result<std::unique_ptr<World>> World::create(WorldOptions options) {
     world->journal_files_ = std::move(*opened);
   }
   if (options.newcomers) world->network_.limit_newcomers(*options.newcomers);
+  world->peers_ = std::make_unique<NoPeers>();
   if (options.peers) {
-    auto peers = Peers::create(world->loop_, world->network_, world->entropy_.u64(), std::move(*options.peers));
-    if (!peers) return std::unexpected(peers.error());
-    world->tcp_peers_ = std::move(*peers);
-  } else {
-    world->peers_ = std::make_unique<NoPeers>();
+    if (auto opened = world->open_peers(*std::move(options.peers)); !opened) return std::unexpected(opened.error());
   }
   return world;
+}
+
+Result<> World::open_peers(PeerOptions options) {
+  auto peers = Peers::create(loop_, network_, entropy_.u64(), std::move(options));
+  if (!peers) return std::unexpected(peers.error());
+  tcp_peers_ = *std::move(peers);
+  return {};
 }
 
 NewcomerFigures World::newcomers() const {

@@ -43,6 +43,9 @@ class World {
   static Result<std::unique_ptr<World>> create(WorldOptions options);
   ~World();
 
+  // For a world that was created without peers. What env() has returned before still has none.
+  Result<> open_peers(PeerOptions options);
+
   env::World env();
   // Runs the loop on this thread until stop().
   void run() { loop_.run(); }

@@ -41,6 +41,8 @@ class Process {
   // From here on, SIGINT and SIGTERM are postponed until the program calls on_stop().
   Result<> start(os::WorldOptions world_options = {});
 
+  bool has_started() const { return world_ != nullptr; }
+
   os::World& world() { return *world_; }
   // Returns a network with TLS, whose files are read again when they change and on SIGHUP.
   Result<env::Network*> tls_network(Certificates::Source source);

@@ -49,9 +49,10 @@ std::string_view role_name(consensus::Role role) {
 
 }  // namespace
 
-Result<std::unique_ptr<Replica>> Replica::open(const env::World& world, Options options) {
+Result<std::unique_ptr<Replica>> Replica::open(const env::World& world, Options options, FirstState first) {
   const Instant began = world.clock.now();
-  auto recovered = recover(world, options);
+  const bool lacks_snapshot = first.service != nullptr;
+  auto recovered = recover(world, options, std::move(first));
   if (!recovered) return std::unexpected(recovered.error());
   const Duration recovery = world.clock.now() - began;
   options.consensus.seed = world.entropy.u64();
@@ -77,6 +78,7 @@ Result<std::unique_ptr<Replica>> Replica::open(const env::World& world, Options 
       new Replica(world, std::move(options), std::move(*recovered), std::move(founding), std::move(engine)));
   replica->recovery_ = recovery;
   replica->may_be_leftover_ = leftover;
+  if (lacks_snapshot) replica->keeper_.take([](const Result<storage::SnapshotFile>&) {});
   return replica;
 }
 

@@ -72,7 +72,7 @@ class Replica final : public ReplicaPort,
                       private AdmissionHandler {
  public:
   // Recovers from the data directory. Errors name what is wrong and where; nothing is changed on disk by a refusal.
-  static Result<std::unique_ptr<Replica>> open(const env::World& world, Options options);
+  static Result<std::unique_ptr<Replica>> open(const env::World& world, Options options, FirstState first = {});
   ~Replica() override;
 
   // Joins the cell. `fatal` is called once if the disk fails, or (invalid_argument) if the data turns out not to

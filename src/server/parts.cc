@@ -114,7 +114,7 @@ void log_exposure(const Configuration& c, const OpenPorts& open) {
 
 }  // namespace
 
-Parts::Parts(const Configuration& c, os::World& world, ServiceManager& manager,
+Parts::Parts(const Configuration& c, os::World& world, ServiceManager& manager, Inheritance inheritance,
              std::function<void(const Error&)> failed, std::function<void(const std::string& why)> superseded) {
   const auto all_figures = [this] { return figures(); };
   auto& audit = add<AuditPart>(c.audit, c.replica.id);
@@ -135,7 +135,9 @@ Parts::Parts(const Configuration& c, os::World& world, ServiceManager& manager,
   options.refuses_connections = [this, refuses_connections] {
     return refuses_connections() || memory_->has_never_fitted();
   };
-  auto& replica = add<ReplicaPart>(c.cell, c.replica, std::move(options), world, manager, audit, std::move(failed));
+  const bool lacks_snapshot = inheritance.state.service != nullptr;
+  auto& replica = add<ReplicaPart>(c.cell, c.replica, std::move(options), std::move(inheritance.state), world, manager,
+                                   audit, std::move(failed));
   const auto status = [this, &world, &replica, refuses_connections, settings = changed_shared_settings(c)] {
     wire::admin::ReplicaStatus whole = report_of(replica.replica());
     whole.build = build_name();
@@ -172,6 +174,12 @@ Parts::Parts(const Configuration& c, os::World& world, ServiceManager& manager,
     return facts;
   };
   client_settings.status = [status] { return encode(status()); };
+  if (lacks_snapshot) {
+    client_settings.finish_migration = [&replica](wire::zookeeper::FinishAction) {
+      using enum wire::zookeeper::FinishStage;
+      return wire::zookeeper::FinishStatus{.stage = replica.replica().status().snapshot == Index() ? new_cell : cell};
+    };
+  }
   // The probes of one API ignore the connection limits of the others.
   const auto why_not_ready = [this, status](const Part& api) {
     wire::admin::ReplicaStatus own = status();
@@ -180,9 +188,10 @@ Parts::Parts(const Configuration& c, os::World& world, ServiceManager& manager,
     const health::Readiness readiness = health::readiness_of(own);
     return readiness.is_ready ? std::string() : readiness.text;
   };
-  client_settings.is_ready = [this, why_not_ready] { return why_not_ready(*zookeeper_api_).empty(); };
+  why_not_ready_ = [this, why_not_ready] { return why_not_ready(*zookeeper_api_); };
+  client_settings.is_ready = [this] { return why_not_ready_().empty(); };
   auto& clients = add<ClientsPart>(std::move(client_settings), secure_addresses(c), world, replica, past, audit, tls,
-                                   login, all_figures);
+                                   login, all_figures, std::move(inheritance.clients));
   zookeeper_api_ = &clients;
   auto& locks = add<LocksPart>(with(tenants, chubby_settings(c)), world, replica, past, audit, tls, login);
   auto& registry = add<RegistryPart>(c.registry, replica_on_show(c), world, replica);

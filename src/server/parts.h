@@ -10,6 +10,7 @@
 #include "os/world.h"
 #include "server/configuration.h"
 #include "server/exposure.h"
+#include "server/inheritance.h"
 #include "server/part.h"
 #include "server/process/service_manager.h"
 
@@ -21,7 +22,7 @@ class Parts {
  public:
   // `failed`: the disk does, and the server has to stop. `superseded`: the cell goes on elsewhere, with the same
   // effect. References outlive *this.
-  Parts(const Configuration& configuration, os::World& world, ServiceManager& manager,
+  Parts(const Configuration& configuration, os::World& world, ServiceManager& manager, Inheritance inheritance,
         std::function<void(const Error&)> failed, std::function<void(const std::string& why)> superseded);
   // Backwards: each may use those before it.
   ~Parts();
@@ -34,6 +35,8 @@ class Parts {
 
   // Tells the log what runs where, and what others can reach. REQUIRES: all have started.
   void introduce() const { introduce_(); }
+  // Returns an empty string if ZooKeeper clients should use this replica. REQUIRES: all have started.
+  std::string why_not_ready() const { return why_not_ready_(); }
 
  private:
   template <class P, class... Arguments>
@@ -52,6 +55,7 @@ class Parts {
   std::function<OpenPorts()> open_ports_;
   std::function<bool()> serves_locks_;
   std::function<void()> introduce_;
+  std::function<std::string()> why_not_ready_;
 };
 
 }  // namespace conclave::server

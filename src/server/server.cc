@@ -15,6 +15,7 @@
 #include "server/process/service_manager.h"
 #include "server/replica/foreign_data.h"
 #include "server/replica/own_name.h"
+#include "server/replica/zookeeper_data.h"
 #include "server/site/marks.h"
 
 namespace conclave::server {
@@ -22,11 +23,13 @@ namespace {
 
 class Server {
  public:
-  Server(const Configuration& configuration, process::Process& process, ServiceManager& manager)
+  Server(const Configuration& configuration, process::Process& process, ServiceManager& manager,
+         Inheritance inheritance)
       : process_(process),
         manager_(manager),
         parts_(
-            configuration, process.world(), manager, [this](const Error& error) { on_storage_failure(error); },
+            configuration, process.world(), manager, std::move(inheritance),
+            [this](const Error& error) { on_storage_failure(error); },
             [this](const std::string& why) { end_at_once(ServerExit::superseded, why); }) {}
 
   Result<> start() {
@@ -39,6 +42,7 @@ class Server {
     for (const auto& part : parts_) part->begin();
     process_.on_stop([this] { leave(); });
     process_.on_reload([this] { reload(); });
+    process_.on_readiness([this] { return parts_.why_not_ready(); });
     parts_.introduce();
     return {};
   }
@@ -101,9 +105,19 @@ class Server {
   ServerExit exit_ = ServerExit::stopped;
 };
 
+Result<> open_world(const Configuration& configuration, process::Process& process) {
+  os::WorldOptions options = world_options(configuration);
+  if (!process.has_started()) return process.start(std::move(options));
+  return options.peers ? process.world().open_peers(*std::move(options.peers)) : Result<>();
+}
+
 }  // namespace
 
 ServerExit run_server(const Configuration& configuration, process::Process& process) {
+  return run_server(configuration, process, Inheritance());
+}
+
+ServerExit run_server(const Configuration& configuration, process::Process& process, Inheritance inheritance) {
   os::make_room_for_clients(
       "server", connections_max(configuration),
       configuration.etcd.port == 0
@@ -116,8 +130,9 @@ ServerExit run_server(const Configuration& configuration, process::Process& proc
     manager.status("cannot start: " + error.message);
     return ServerExit::cannot_start;
   };
-  const std::string left_behind =
+  std::string left_behind =
       why_superseded(configuration.replica.data_directory).value_or(cause_of_outdated_data(configuration.replica));
+  if (left_behind.empty()) left_behind = interrupted_rollback(configuration.replica);
   if (!left_behind.empty()) {
     cannot_start(Error{ErrorKind::invalid_argument, left_behind});
     return ServerExit::superseded;
@@ -125,8 +140,8 @@ ServerExit run_server(const Configuration& configuration, process::Process& proc
   if (!configuration.self().peer_addresses.empty() && !wait_for_own_names(ports_of(configuration), manager)) {
     return ServerExit::stopped;
   }
-  if (const auto started = process.start(world_options(configuration)); !started) return cannot_start(started.error());
-  Server server(configuration, process, manager);
+  if (const auto started = open_world(configuration, process); !started) return cannot_start(started.error());
+  Server server(configuration, process, manager, std::move(inheritance));
   if (const auto started = server.start(); !started) return cannot_start(started.error());
   return server.run();
 }

@@ -18,5 +18,8 @@ enum class ServerExit : int {
 
 // Runs until SIGINT or SIGTERM (a second one ends at once), or until the disk fails. It starts `process`.
 ServerExit run_server(const Configuration& configuration, process::Process& process);
+// The same in a process that was started without peers, and has run a member of a ZooKeeper ensemble.
+struct Inheritance;
+ServerExit run_server(const Configuration& configuration, process::Process& process, Inheritance inheritance);
 
 }  // namespace conclave::server

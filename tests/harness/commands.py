@@ -15,7 +15,7 @@ def run(*words, code=0):
     return done
 
 
-def conclave(*words: object, code: int = 0) -> str:
+def conclave(*words: object, code: int | None = 0) -> str:
     """Returns all that the command prints."""
     done = run(*words, code=code)
     return done.stdout + done.stderr

@@ -17,8 +17,8 @@ from harness.trees import differences, everything
 DEADLINE_S = 60
 
 
-def connect(hosts: str) -> KazooClient:
-    client = Kazoo(hosts, timeout=10, randomize_hosts=False, auth_data=[("digest", "ann:secret")])
+def connect(hosts: str, timeout_s: float = 10) -> KazooClient:
+    client = Kazoo(hosts, timeout=timeout_s, randomize_hosts=False, auth_data=[("digest", "ann:secret")])
     client.start(timeout=DEADLINE_S)
     return client
 
@@ -26,9 +26,9 @@ def connect(hosts: str) -> KazooClient:
 class Load:
     """A client that does `once` in a thread of its own until it succeeds, and again `every_s` later."""
 
-    def __init__(self, hosts: str, path: str, every_s: float = 0.0) -> None:
+    def __init__(self, hosts: str, path: str, every_s: float = 0.0, timeout_s: float = 10) -> None:
         self.every_s = every_s
-        self.client = connect(hosts)
+        self.client = connect(hosts, timeout_s)
         self.client.ensure_path(path)
         self.pause_s = 0.0
         self.over = threading.Event()
@@ -66,8 +66,8 @@ class Load:
 class Writer(Load):
     """Creates /log/0, /log/1 ... one after the other, each until it is acknowledged, at whichever server is there."""
 
-    def __init__(self, hosts: str, every_s: float = 0.0) -> None:
-        super().__init__(hosts, "/log", every_s)
+    def __init__(self, hosts: str, every_s: float = 0.0, timeout_s: float = 10) -> None:
+        super().__init__(hosts, "/log", every_s, timeout_s)
         self.written = 0
         self.thread.start()
 

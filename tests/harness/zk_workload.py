@@ -351,14 +351,13 @@ class Workload:
         """Makes a write that the model and its random numbers do not depend on, and returns the zxid."""
         return self.sessions[0].call(("setData", {"path": "/filler", "data": b"", "version": -1}))["stat"]["mzxid"]
 
-    def start_expiry(self, with_nodes: bool) -> None:
-        """Abandons a session that has ephemeral nodes. `with_nodes` also leaves an empty container and a TTL node."""
+    def start_expiry(self) -> None:
+        """Abandons a session that has ephemeral nodes, and leaves an empty container and a TTL node."""
         session = self.sessions[-1]
-        if with_nodes:
-            session.call(("multi", {"ops": [create("/expiring/container", CONTAINER, None),
-                                            create("/expiring/container/x"), delete("/expiring/container/x")]}))
-            if self.model.extended:
-                session.call(create("/expiring/ttl", TTL, ttl_ms=1))
+        session.call(("multi", {"ops": [create("/expiring/container", CONTAINER, None),
+                                        create("/expiring/container/x"), delete("/expiring/container/x")]}))
+        if self.model.extended:
+            session.call(create("/expiring/ttl", TTL, ttl_ms=1))
         with contextlib.suppress(Closed):  # On a busy machine, the session may expire before it has its nodes.
             doomed = Session(session.port, timeout_ms=1000)
             doomed.pipeline([create("/expiring/ephemeral-", EPHEMERAL_SEQUENTIAL, data) for data in (None, b"", b"x")])

@@ -105,7 +105,6 @@ class Round:
         self.random = random.Random(f"{seed} faults")
         self.requests = arguments.requests
         self.restarts = arguments.restarts
-        self.reap = arguments.reap
         self.ensemble = ensemble
         self.leader = ensemble.wait_serving()
         self.workload = Workload(seed, extended, self.ports())
@@ -185,7 +184,7 @@ class Round:
         self.workload.use(self.ports())
 
     def disturb(self, restarts: list[tuple[int, str]]) -> None:
-        self.workload.start_expiry(with_nodes=self.reap or self.leader not in self.ensemble.conclave)
+        self.workload.start_expiry()
         for number in self.followers():
             self.pause(number)
         for number, how in restarts:
@@ -323,9 +322,6 @@ def main() -> int:
     parser.add_argument("--rounds", type=int, default=1, help="rounds in each case (1)")
     parser.add_argument("--requests", type=int, default=120, help="requests during and after each fault (120)")
     parser.add_argument("--restarts", type=int, default=1, help="restarts of ZooKeeper followers in stages 1 and 3 (1)")
-    parser.add_argument("--reap", action="store_true",
-                        help="also wait for Conclave's leader to delete expired container and TTL nodes, which it does "
-                             "once a minute")
     arguments = parser.parse_args()
     if arguments.rounds < 1 or arguments.requests < 1 or arguments.restarts < 0:
         parser.error("--rounds and --requests must be positive, and --restarts must not be negative")

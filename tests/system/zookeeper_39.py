@@ -18,7 +18,7 @@ from harness.debian_packages import fetch_zookeeper
 
 HERE = pathlib.Path(__file__).resolve().parent
 TESTS = [["differential/differential_test.py", "--operations", "20000", "--seed", "108638297"], ["migrate_test.py"],
-         ["ensemble_test.py"], ["formats_test.py", "--seed", "20260101", "--rounds", "2"]]
+         ["ensemble_test.py"], ["finish_test.py"], ["formats_test.py", "--seed", "20260101", "--rounds", "2"]]
 
 
 def main() -> int:

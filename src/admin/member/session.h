@@ -51,6 +51,10 @@ class MemberSession final : public MemberCell {
   Outcome<void> transfer_mastership(int64_t to) { return access_->transfer_mastership(to); }
   // REQUIRES: is_open().
   Outcome<void> change_cell(BytesView change) { return access_->change_cell(change); }
+  // REQUIRES: is_open().
+  Outcome<wire::zookeeper::FinishStatus> finish_migration(wire::zookeeper::FinishAction action) {
+    return access_->finish_migration(action);
+  }
 
  private:
   Duration left() const;

@@ -1,11 +1,15 @@
 #include <algorithm>
 #include <fmt/format.h>
 #include <string>
+#include <unistd.h>
 #include <vector>
 
+#include "admin/member/arguments.h"
 #include "admin/migrate/check.h"
 #include "admin/migrate/export.h"
+#include "admin/migrate/finish.h"
 #include "admin/migrate/import.h"
+#include "admin/migrate/rollback.h"
 #include "cli/command/command_line.h"
 #include "cli/options/addresses.h"
 #include "cli/options/common_options.h"
@@ -97,11 +101,48 @@ void add_export(CommandLine* migrate) {
   };
 }
 
+struct FinishArguments : ConnectionArguments {
+  bool check = false;
+  bool yes = false;
+};
+
+void add_finish(CommandLine* migrate) {
+  CommandLine* command = migrate->add_subcommand("finish", "turn an ensemble of `migrate join` servers into a cell");
+  auto* arguments = command->make<FinishArguments>();
+  add_connection_options(command, arguments, Duration::seconds(60), "60s");
+  command->add_flag("--check", arguments->check, "only check that all servers are ready");
+  command->add_flag("--yes", arguments->yes, "do not ask for confirmation on a terminal");
+  command->footer = std::string("List all servers in --servers. The command can be repeated. ") + kMigrateExitCodes;
+  command->example = "--servers zk1:2181,zk2:2181,zk3:2181";
+  command->run = [=] {
+    auto servers = read_options(*arguments);
+    if (!servers) return refuse(servers.error());
+    return exit_status(finish_migration({.servers = *std::move(servers),
+                                         .only_checks = arguments->check,
+                                         .asks = !arguments->yes && ::isatty(STDIN_FILENO) == 1}));
+  };
+}
+
+void add_rollback(CommandLine* migrate) {
+  CommandLine* command =
+      migrate->add_subcommand("rollback", "convert a stopped replica's data into ZooKeeper's files, in place");
+  auto* zoo_cfg = command->make<std::string>();
+  command->add_option("--zoo-cfg", *zoo_cfg, "this server's ZooKeeper configuration file")
+      ->value_name("FILE")
+      ->required();
+  add_json_option(command);
+  command->footer = kMigrateExitCodes;
+  command->example = "--zoo-cfg /etc/zookeeper/conf/zoo.cfg";
+  command->run = [=] { return run_rollback(*zoo_cfg); };
+}
+
 }  // namespace
 
 void declare_migrate(CommandLine* command) {
   command->footer = kMigrateExitCodes;
   add_check(command);
+  add_finish(command);
+  add_rollback(command);
   add_import(command);
   add_export(command);
 }

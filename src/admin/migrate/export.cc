@@ -22,22 +22,10 @@ namespace fs = std::filesystem;
 // jute.maxbuffer, if nothing else is set.
 constexpr uint64_t kDataBytesMax = 1'048'575;
 
-void print_result(const ApacheExportOptions& options, const migrate::WrittenState& written, Zxid zxid) {
-  print_note("made {}: {} nodes at transaction {:#x}\n", options.data, written.nodes, zxid.value);
-  if (written.left_out > 0) print_note("skipped {} ephemeral nodes\n", written.left_out);
-  if (written.lock_service_acls > 0) {
-    print_note(
-        "{} nodes have ACL entries that refer to access lists of the lock service; in ZooKeeper these entries grant no "
-        "access\n",
-        written.lock_service_acls);
-  }
-  if (written.ipv6_acls > 0) {
-    print_note("{} nodes have permissions for IPv6 addresses, which ZooKeeper grants only from 3.9.4 on\n",
-               written.ipv6_acls);
-  }
-  if (written.longest_data > kDataBytesMax) {
-    print_note("a node has {} bytes: the servers need a jute.maxbuffer above that\n", written.longest_data);
-  }
+void print_result(const ApacheExportOptions& options, const migrate::WrittenState& written,
+                  const state::Service& service) {
+  print_note("made {}: {} nodes at transaction {:#x}\n", options.data, written.nodes, service.last_zxid().value);
+  print_losses(written, service);
   print_note("\n");
   for (const int64_t server : options.servers) {
     print_note("Server {} begins with dataDir={}{}\n", server, options.data,
@@ -73,26 +61,43 @@ Result<> export_backup(const ApacheExportOptions& options) {
     const auto files = os::Files::open_directory(
         options.servers.size() == 1 ? beside->directory() : fmt::format("{}/{}", beside->directory(), server));
     if (!files) return std::unexpected(files.error());
-    const auto done =
-        migrate::write_apache_files(**files, server, service, ProgressLines(fmt::format("writing server {}", server)));
+    const auto done = migrate::write_apache_files(**files, server, service, Epoch(),
+                                                  ProgressLines(fmt::format("writing server {}", server)));
     if (!done) return std::unexpected(done.error());
     written = *done;
   }
   if (auto done = beside->finish(beside->directory()); !done) return done;
-  print_result(options, written, service.last_zxid());
+  print_result(options, written, service);
   print_json_result(JsonObject()
                         .text("directory", options.data)
                         .text("transaction", fmt::format("{:#x}", service.last_zxid().value))
                         .number("nodes", written.nodes)
                         .number("nodes_left_out", written.left_out)
                         .number("keys_left_out", service.keyspace().key_count()));
-  if (const uint64_t keys = service.keyspace().key_count(); keys > 0) {
-    fmt::print(stderr, "warning: the {} keys of the etcd v3 API are not exported: ZooKeeper cannot store them\n", keys);
-  }
   return {};
 }
 
 }  // namespace
+
+void print_losses(const migrate::WrittenState& written, const state::Service& service) {
+  if (written.left_out > 0) print_note("skipped {} ephemeral nodes\n", written.left_out);
+  if (written.lock_service_acls > 0) {
+    print_note(
+        "{} nodes have ACL entries that refer to access lists of the lock service; in ZooKeeper these entries grant no "
+        "access\n",
+        written.lock_service_acls);
+  }
+  if (written.ipv6_acls > 0) {
+    print_note("{} nodes have permissions for IPv6 addresses, which ZooKeeper grants only from 3.9.4 on\n",
+               written.ipv6_acls);
+  }
+  if (written.longest_data > kDataBytesMax) {
+    print_note("a node has {} bytes: the servers need a jute.maxbuffer above that\n", written.longest_data);
+  }
+  if (const uint64_t keys = service.keyspace().key_count(); keys > 0) {
+    fmt::print(stderr, "warning: the {} keys of the etcd v3 API are not exported: ZooKeeper cannot store them\n", keys);
+  }
+}
 
 int run_apache_export(const ApacheExportOptions& options) {
   return exit_status(export_backup(options));

@@ -5,6 +5,9 @@
 #include <string>
 #include <vector>
 
+#include "admin/migrate/core/write_nodes.h"
+#include "state/service/service.h"
+
 namespace conclave::cli {
 
 struct ApacheExportOptions {
@@ -14,5 +17,8 @@ struct ApacheExportOptions {
 };
 // Exit code: 0 done, 1 not.
 int run_apache_export(const ApacheExportOptions& options);
+
+// Prints what ZooKeeper will lack of `service`, or needs to be configured for.
+void print_losses(const migrate::WrittenState& written, const state::Service& service);
 
 }  // namespace conclave::cli

@@ -16,6 +16,7 @@
 #include "cli/command/output.h"
 #include "os/fd.h"
 #include "os/log/log_line.h"
+#include "wire/apache/data_files.h"
 
 namespace conclave::cli {
 namespace {
@@ -34,6 +35,11 @@ Result<migrate::ApacheState> read_files(const ApacheImportOptions& options) {
   if (!state) {
     const std::string both = log_directory == options.from ? "" : " and " + log_directory;
     return fail(state.error().kind, options.from + both + ": " + state.error().message);
+  }
+  if (state->is_fenced) {
+    return fail(ErrorKind::invalid_argument,
+                fmt::format("{}: these files may be outdated, because the ensemble has been migrated to a cell: see {}",
+                            log_directory, wire::apache::kFenceFile));
   }
   if (state->log.empty() && options.logs != options.from) {
     return fail(

@@ -146,6 +146,11 @@ SessionAccess::Outcome<void> SessionAccess::change_cell(BytesView change) {
   return wait<void>([&](auto done) { client_->change_cell(change, std::move(done)); });
 }
 
+SessionAccess::Outcome<wire::zookeeper::FinishStatus> SessionAccess::finish_migration(
+    wire::zookeeper::FinishAction action) {
+  return wait<wire::zookeeper::FinishStatus>([&](auto done) { client_->finish_migration(action, std::move(done)); });
+}
+
 SessionAccess::Outcome<void> SessionAccess::transfer_mastership(int64_t to) {
   return wait<void>([&](auto done) { client_->transfer_mastership(to, std::move(done)); });
 }

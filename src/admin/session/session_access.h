@@ -62,6 +62,7 @@ class SessionAccess final : public Access {
   Outcome<client::BackupPart> read_backup(int64_t offset, int32_t size);
   Outcome<void> transfer_mastership(int64_t to);
   Outcome<void> change_cell(BytesView change);
+  Outcome<wire::zookeeper::FinishStatus> finish_migration(wire::zookeeper::FinishAction action);
 
   // Waits until the session is established; false after `patience` or when it ended. `last_failure` then says why.
   bool wait_connected(Duration patience);

@@ -28,6 +28,7 @@
 #include "env/clock.h"
 #include "env/executor.h"
 #include "env/network.h"
+#include "wire/zookeeper/finish.h"
 #include "wire/zookeeper/jute.h"
 
 namespace conclave::client {
@@ -79,6 +80,7 @@ class Client {
   void transfer_mastership(int64_t to, Completion<void> done);
   // Finalizes a Conclave cell or controls its automatic repair. `change` is an encoded state::CellChange.
   void change_cell(BytesView change, Completion<void> done);
+  void finish_migration(wire::zookeeper::FinishAction action, Completion<wire::zookeeper::FinishStatus> done);
   // Has a server of Conclave report every transaction that changes a node at or below `path`, in order with the
   // replies. That ends with the connection. Answers which cell it is; ZooKeeper and earlier releases answer
   // `unimplemented` and close the connection.

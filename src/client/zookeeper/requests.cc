@@ -236,6 +236,10 @@ void Client::change_cell(BytesView change, Completion<void> done) {
   submit(OpCode::change_cell, ChangeCellRequest{.change = change}, reading<void>(std::move(done), [](Reader*) {}));
 }
 
+void Client::finish_migration(FinishAction action, Completion<FinishStatus> done) {
+  submit(OpCode::finish, static_cast<int32_t>(action), reading<FinishStatus>(std::move(done), decode_finish_status));
+}
+
 void Client::begin_backup(Completion<void> done) {
   submit(OpCode::backup, BackupRequest{},
          reading<void>(std::move(done), [](Reader* in) { in->get<BackupResponse>(); }));

@@ -33,7 +33,7 @@ struct Hub {
   env::Executor& executor;
   env::Entropy& entropy;
   replica::ReplicaPort& replica;
-  const Settings settings;
+  Settings settings;  // Only Server::continue_in_cell() changes them.
   Delivery::Host& delivery_host;
   env::Jobs& jobs = executor.jobs();
   env::ClientBuffers buffers{clock, executor, buffer_limits(settings.limits)};

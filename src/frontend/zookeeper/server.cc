@@ -191,6 +191,17 @@ void Server::stop() {
   close_all("the server is shutting down", [](const Connection&) { return true; });
 }
 
+void Server::continue_in_cell(Settings settings) {
+  listeners_.clear();
+  hub_.settings = std::move(settings);
+  close_all("the ensemble has become a cell", [this](const Connection& connection) {
+    if (!connection.is_established()) return false;
+    const auto session = hub_.replica.state().session(connection.session());
+    // A connection is assigned to its tenant when it is established.
+    return !session || session->owner != hub_.replica.id() || hub_.settings.tenants != nullptr;
+  });
+}
+
 std::optional<SeenClient> Server::client_of(SessionId session) const {
   const Connection* const connection = connection_of(session);
   if (connection == nullptr) return std::nullopt;

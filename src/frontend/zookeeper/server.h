@@ -61,6 +61,9 @@ class Server final : public replica::ReplicaObserver, private ConnectionHost, pr
   void accept(std::unique_ptr<env::Stream> stream, const state::Identities& proved = {});
   // Stops listening and closes every connection.
   void stop();
+  // The ZooKeeper ensemble behind the replica has become a cell, with the same state. Stops listening, and keeps the
+  // connections whose sessions the cell knows to be here.
+  void continue_in_cell(Settings settings);
 
   // replica::ReplicaObserver
   void on_applied(const state::Applied& applied) override;

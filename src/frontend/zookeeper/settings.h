@@ -21,6 +21,7 @@
 #include "security/audit/log.h"
 #include "security/sasl/gssapi.h"
 #include "security/sasl/users.h"
+#include "wire/zookeeper/finish.h"
 #include "wire/zookeeper/release.h"
 
 namespace conclave::tenants {
@@ -117,6 +118,8 @@ struct Settings {
   std::function<bool()> lacks_descriptors = [] { return false; };
   // Begins to transfer the mastership; empty: this server cannot.
   std::function<Result<>(ReplicaId to)> hand_over;
+  // Answers the opcode `finish`; empty: this server has started as a replica of a cell.
+  std::function<conclave::wire::zookeeper::FinishStatus(conclave::wire::zookeeper::FinishAction)> finish_migration;
   // What mntr and cell tell of the other front ends of this process; empty: nothing.
   std::function<std::vector<std::pair<std::string_view, uint64_t>>()> other_figures;
   // Further lines of the word cell, whose values are texts without tabs or line breaks; empty: none.

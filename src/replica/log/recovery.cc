@@ -97,7 +97,7 @@ Result<> check_loaded(const storage::SnapshotFile& file, const state::Service& s
   return {};
 }
 
-Result<ReplicaOnDisk> recover(const env::World& world, const Options& options) {
+Result<ReplicaOnDisk> recover(const env::World& world, const Options& options, FirstState first) {
   ReplicaOnDisk recovered;
   if (auto locked = world.files.lock(); !locked) return std::unexpected(locked.error());
   if (&world.journal_files != &world.files) {
@@ -139,6 +139,13 @@ Result<ReplicaOnDisk> recover(const env::World& world, const Options& options) {
                                           kStartingEmpty);
     }
     recovered.service = std::make_unique<state::Service>();  // the journal still begins at the beginning
+  }
+
+  if (first.service != nullptr) {
+    CONCLAVE_ASSERT(files.empty());
+    recovered.service = std::move(first.service);
+    recovered.log.snapshot_index = first.index;
+    recovered.log.snapshot_ballot = first.ballot;
   }
 
   auto identity = storage::open_identity(world.journal_files, storage::kJournalDirectory, options.cell,

@@ -26,9 +26,17 @@ struct ReplicaOnDisk {
   storage::Identity identity;
 };
 
+// The state with which a cell begins, if it is in memory and no snapshot holds it yet. The owner of the replica must be
+// able to supply it again at every start until there is one.
+struct FirstState {
+  std::unique_ptr<state::Service> service;  // null: there is none
+  Index index;
+  consensus::Ballot ballot;
+};
+
 // Errors: what the journal and the snapshot store report, and `corrupt` when so many snapshots are damaged that the
 // journal no longer reaches back to the next good one. A damaged snapshot that is not needed is put aside and named.
-Result<ReplicaOnDisk> recover(const env::World& world, const Options& options);
+Result<ReplicaOnDisk> recover(const env::World& world, const Options& options, FirstState first = {});
 
 // Loads one snapshot file into the service, replacing its state.
 Result<> load_snapshot(storage::SnapshotStore& snapshots, const storage::SnapshotFile& file, state::Service& service);

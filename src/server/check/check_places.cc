@@ -147,8 +147,9 @@ class Check {
 
 }  // namespace
 
-void check_places(const Configuration& configuration, const std::string& file, settings::Problems* problems) {
-  Check(file, problems).run(places_of(configuration), !is_in_use(configuration.replica.data_directory));
+void check_places(const Configuration& configuration, const std::string& file, settings::Problems* problems,
+                  bool with_ports) {
+  Check(file, problems).run(places_of(configuration), with_ports && !is_in_use(configuration.replica.data_directory));
 }
 
 std::string become_owner(const std::string& directory) {

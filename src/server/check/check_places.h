@@ -11,7 +11,8 @@ namespace conclave::server {
 
 // `file`: the configuration. What a running server with the same data holds is no problem; a port that another program
 // has is a warning, since that one may be about to stop.
-void check_places(const Configuration& configuration, const std::string& file, settings::Problems* problems);
+void check_places(const Configuration& configuration, const std::string& file, settings::Problems* problems,
+                  bool with_ports = true);
 
 // As root, switches to the user who owns this directory, as which the server runs. Returns the name of the user; empty:
 // nothing changed.

@@ -8,7 +8,7 @@ namespace conclave::server {
 
 ClientsPart::ClientsPart(frontend::zookeeper::Settings settings, std::vector<env::Address> secure, os::World& world,
                          ReplicaPart& replica, PastPart& past, AuditPart& audit, TlsPart& tls, LoginPart& login,
-                         std::function<std::vector<PartFigures>()> figures)
+                         std::function<std::vector<PartFigures>()> figures, InheritedClients inherited)
     : settings_(std::move(settings)),
       secure_(std::move(secure)),
       world_(world),
@@ -17,7 +17,9 @@ ClientsPart::ClientsPart(frontend::zookeeper::Settings settings, std::vector<env
       audit_(audit),
       tls_(tls),
       login_(login),
-      figures_(std::move(figures)) {}
+      figures_(std::move(figures)),
+      handover_(std::move(inherited.port)),
+      server_(std::move(inherited.server)) {}
 
 Result<> ClientsPart::start() {
   frontend::zookeeper::Settings settings = settings_;
@@ -38,9 +40,14 @@ Result<> ClientsPart::start() {
     }
     return all;
   };
-  const env::World env = world_.env();
-  server_ = std::make_unique<frontend::zookeeper::Server>(env.clock, env.executor, env.entropy, replica_.port(),
-                                                          std::move(settings));
+  if (handover_ != nullptr) {
+    handover_->attach(replica_.port());
+    server_->continue_in_cell(std::move(settings));
+  } else {
+    const env::World env = world_.env();
+    server_ = std::make_unique<frontend::zookeeper::Server>(env.clock, env.executor, env.entropy, replica_.port(),
+                                                            std::move(settings));
+  }
   if (auto listening = server_->listen(tls_.clients()); !listening) return listening;
   return tls_.encrypted() == nullptr ? Result<>() : server_->listen(*tls_.encrypted(), secure_);
 }

@@ -8,6 +8,7 @@
 #include "frontend/zookeeper/server.h"
 #include "os/world.h"
 #include "server/audit/part.h"
+#include "server/clients/handover_port.h"
 #include "server/login/part.h"
 #include "server/part.h"
 #include "server/past/part.h"
@@ -16,13 +17,19 @@
 
 namespace conclave::server {
 
+// A front end that is already serving, and the detached port that it was made with. Both are set, or neither.
+struct InheritedClients {
+  std::unique_ptr<HandoverPort> port;
+  std::unique_ptr<frontend::zookeeper::Server> server;
+};
+
 class ClientsPart final : public Part {
  public:
   // `settings`: complete but for other parts. `secure`: where to listen for clients within TLS. `figures`: of all
   // parts, for the four-letter word mntr. References outlive *this.
   ClientsPart(frontend::zookeeper::Settings settings, std::vector<env::Address> secure, os::World& world,
               ReplicaPart& replica, PastPart& past, AuditPart& audit, TlsPart& tls, LoginPart& login,
-              std::function<std::vector<PartFigures>()> figures);
+              std::function<std::vector<PartFigures>()> figures, InheritedClients inherited);
 
   Result<> start() override;
   void stop() override { server_->stop(); }
@@ -47,6 +54,7 @@ class ClientsPart final : public Part {
   TlsPart& tls_;
   LoginPart& login_;
   std::function<std::vector<PartFigures>()> figures_;
+  std::unique_ptr<HandoverPort> handover_;  // null, unless the server was inherited
   std::unique_ptr<frontend::zookeeper::Server> server_;
 };
 

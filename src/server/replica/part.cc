@@ -18,10 +18,12 @@ constexpr Duration kHandOverMax = Duration::seconds(2);
 }  // namespace
 
 ReplicaPart::ReplicaPart(const CellSettings& cell, const ReplicaSettings& settings, replica::Options options,
-                         os::World& world, ServiceManager& manager, AuditPart& audit, Failed failed)
+                         replica::FirstState first, os::World& world, ServiceManager& manager, AuditPart& audit,
+                         Failed failed)
     : cell_(cell),
       settings_(settings),
       options_(std::move(options)),
+      first_(std::move(first)),
       world_(world),
       manager_(manager),
       audit_(audit),
@@ -38,7 +40,7 @@ ReplicaPart::~ReplicaPart() {
 
 Result<> ReplicaPart::start() {
   manager_.status("reading the journal");
-  auto opened = replica::Replica::open(world_.env(), std::move(options_));
+  auto opened = replica::Replica::open(world_.env(), std::move(options_), std::move(first_));
   if (!opened) {
     const std::string cause = cause_of_foreign_data(cell_, settings_);
     return fail(opened.error().kind, opened.error().message + (cause.empty() ? "" : ". " + cause));

@@ -24,8 +24,8 @@ class ReplicaPart final : public Part {
   using Failed = std::function<void(const Error&)>;
 
   // `options`: complete. `failed`: the disk does, and the server has to stop. References outlive *this.
-  ReplicaPart(const CellSettings& cell, const ReplicaSettings& settings, replica::Options options, os::World& world,
-              ServiceManager& manager, AuditPart& audit, Failed failed);
+  ReplicaPart(const CellSettings& cell, const ReplicaSettings& settings, replica::Options options,
+              replica::FirstState first, os::World& world, ServiceManager& manager, AuditPart& audit, Failed failed);
   ~ReplicaPart() override;
 
   Result<> start() override;
@@ -55,6 +55,7 @@ class ReplicaPart final : public Part {
   const CellSettings& cell_;
   const ReplicaSettings& settings_;
   replica::Options options_;
+  replica::FirstState first_;
   os::World& world_;
   ServiceManager& manager_;
   AuditPart& audit_;

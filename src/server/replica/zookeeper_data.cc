@@ -28,11 +28,20 @@ bool holds_zookeeper_data(const fs::path& directory) {
 
 }  // namespace
 
+bool has_cell_data(const ReplicaSettings& replica) {
+  return has_entries(fs::path(replica.journal()) / "journal") ||
+         has_entries(fs::path(replica.data_directory) / "snapshots");
+}
+
+std::string interrupted_rollback(const ReplicaSettings& replica) {
+  std::error_code error;
+  if (!fs::exists(fs::path(replica.data_directory) / kRollbackFolder / "version-2", error)) return {};
+  return replica.data_directory + ": a rollback to ZooKeeper was interrupted: run conclave migrate rollback again";
+}
+
 void check_zookeeper_data(const ReplicaSettings& replica, bool zoo_names, settings::Problems* problems) {
-  const fs::path data = replica.data_directory;
-  const fs::path journal = replica.journal_directory.empty() ? data : fs::path(replica.journal_directory);
-  if (has_entries(journal / "journal") || has_entries(data / "snapshots")) return;
-  for (const fs::path& directory : {data, journal}) {
+  if (has_cell_data(replica)) return;
+  for (const fs::path directory : {replica.data_directory, replica.journal()}) {
     const fs::path theirs = directory / "version-2";
     if (!holds_zookeeper_data(theirs)) continue;
     if (replica.ignore_zookeeper_data) {
@@ -42,8 +51,9 @@ void check_zookeeper_data(const ReplicaSettings& replica, bool zoo_names, settin
           {theirs, 0},
           fmt::format(
               "this directory contains Apache ZooKeeper data, which the server does not read: the replica would start "
-              "empty and refuse existing ZooKeeper clients until they restart. Use a separate directory and copy the "
-              "nodes (docs/migrate/from-zookeeper.md), or start empty here with --ignore-zookeeper-data or {}",
+              "empty and refuse existing ZooKeeper clients until they restart. Migrate the data with conclave migrate "
+              "join "
+              "--finish (docs/migrate/from-zookeeper.md), or start empty here with --ignore-zookeeper-data or {}",
               zoo_names ? "conclave.replica.ignore_zookeeper_data=true" : "replica.ignore_zookeeper_data = true"));
     }
     return;

@@ -1,61 +1,58 @@
 // `conclave migrate join`.
-#include <algorithm>
+#include <ctime>
 #include <string>
-#include <vector>
 
 #include "cli/command/command_line.h"
 #include "cli/options/common_options.h"
 #include "os/read_file.h"
 #include "process/process.h"
-#include "services/ensemble/ensemble_file.h"
+#include "server/check/check_files.h"
+#include "server/check/check_places.h"
+#include "services/ensemble/cell_start.h"
 #include "services/ensemble/join.h"
-#include "services/ensemble/servers_file.h"
-#include "settings/load.h"
+#include "services/ensemble/readiness.h"
 
 namespace conclave::cli {
 namespace {
 
 struct JoinArguments {
   std::string zoo_cfg;
+  bool finish = false;
+  bool check = false;
   process::Options process;
 };
 
-// Of the file and of its dynamicConfigFile. Both have been read once without errors.
-std::vector<settings::Property> properties_of(const std::string& path) {
-  std::vector<settings::Property> properties =
-      settings::parse_properties(settings::read_text(os::read_whole_file, path).value_or(""));
-  const auto dynamic = std::ranges::find(properties, "dynamicConfigFile", &settings::Property::key);
-  if (dynamic == properties.end()) return properties;
-  const auto servers =
-      settings::parse_properties(settings::read_text(os::read_whole_file, dynamic->value).value_or(""));
-  properties.insert(properties.end(), servers.begin(), servers.end());
-  return properties;
+bool is_replica(const server::Configuration& configuration) {
+  const auto fence = read_fence_of(configuration.replica).value_or(std::nullopt);
+  return fence && (fence->is_cell || configuration.cell.members.size() < 2);
 }
 
 int join(JoinArguments arguments) {
-  settings::Problems found, problems;
-  const server::Configuration configuration = server::load_zoo_cfg(arguments.zoo_cfg, os::read_whole_file, &found);
-  for (const settings::Problem& problem : found.sorted()) {
-    if (!problem.is_only_for_cells) problems.add(problem);
-  }
-  if (!problems.has_errors() && configuration.cell.members.size() < 2) {
-    problems.error({.file = arguments.zoo_cfg, .line = 0},
-                   "the configuration file lists no ensemble servers: add lines of the form server.N=host:port:port");
-  }
-  ensemble::MemberSettings settings;
-  std::shared_ptr<const ServerLogins> logins;
-  if (!problems.has_errors()) {
-    const auto properties = properties_of(arguments.zoo_cfg);
-    settings = member_settings(configuration, properties, arguments.zoo_cfg, &problems);
-    settings.keep_servers = ServersFile(arguments.zoo_cfg, settings.self);
-    logins = read_server_logins(configuration.login.users, properties, arguments.zoo_cfg, &problems);
+  const std::string& file = arguments.zoo_cfg;
+  settings::Problems problems;
+  JoinConfiguration configuration{
+      .file = file, .server = server::load_zoo_cfg(file, os::read_whole_file, &problems), .member = {}, .logins = {}};
+  const bool has_finished = is_replica(configuration.server);
+  if (!has_finished) configuration = read_join_configuration(file, arguments.finish, &(problems = {}));
+  std::string checked = "already a replica of a cell";
+  if (arguments.check && !problems.has_errors()) {
+    server::become_owner(configuration.server.replica.data_directory);
+    if (has_finished) {
+      server::check_files(configuration.server, file, std::time(nullptr), &problems);
+    } else {
+      checked = check_before_join(configuration, arguments.finish, &problems);
+    }
   }
   for (const settings::Problem& problem : problems.sorted()) print_error("{}\n", to_string(problem));
   if (problems.has_errors()) return static_cast<int>(server::ServerExit::configuration);
-  arguments.process.core_files |= configuration.replica.core_files;
+  if (arguments.check) {
+    print_note("server {} is ready: {}\n", configuration.server.replica.id, checked);
+    return 0;
+  }
+  arguments.process.core_files |= configuration.server.replica.core_files;
   process::Process process("server", arguments.process);
   if (const auto opened = process.open_log(); !opened) return exit_status(opened);
-  return static_cast<int>(run_ensemble_member(configuration, settings, logins, process));
+  return static_cast<int>(run_join(std::move(configuration), process));
 }
 
 }  // namespace
@@ -65,10 +62,15 @@ void declare_migrate_join(CommandLine* command) {
   command->add_option("--zoo-cfg", arguments->zoo_cfg, "this server's ZooKeeper configuration file")
       ->value_name("FILE")
       ->required();
+  command->add_flag("--finish", arguments->finish,
+                    "become a cell, permanently, as soon as all servers run with this option");
+  command->add_flag("--check", arguments->check,
+                    "check the configuration and ZooKeeper's data, and exit; ZooKeeper may be running");
   add_process_options(command, &arguments->process);
   command->footer =
-      "The server runs until SIGINT or SIGTERM. Exit codes: 0 stopped; 1 could not start; 2 invalid configuration; 3 "
-      "the disk failed.";
+      "The server runs until SIGINT or SIGTERM. Once the ensemble has become a cell, the same command runs a replica "
+      "of that cell. Exit codes: 0 stopped; 1 could not start; 2 invalid configuration, or the check failed; 3 the "
+      "disk failed; 4 and 5 as for `conclave server`.";
   command->example = "--zoo-cfg /etc/zookeeper/conf/zoo.cfg";
   command->run = [=] { return join(*arguments); };
 }

@@ -11,15 +11,6 @@
 namespace conclave::cli {
 namespace {
 
-struct Refused {
-  std::string_view key;  // when it is true
-  std::string_view reason;
-};
-constexpr Refused kRefused[] = {
-    {"localSessionsEnabled", "local sessions are not supported by this server"},
-    {"client.portUnification", "`conclave migrate join` does not support client TLS"},
-};
-
 std::string_view without_prefix(std::string_view key) {
   constexpr std::string_view kPrefix = "zookeeper.";
   return key.starts_with(kPrefix) ? key.substr(kPrefix.size()) : key;
@@ -53,7 +44,7 @@ ensemble::Addresses everywhere(ensemble::Addresses addresses) {
 
 ensemble::MemberSettings member_settings(const server::Configuration& configuration,
                                          const std::vector<settings::Property>& properties, const std::string& file,
-                                         settings::Problems* problems) {
+                                         bool finishes, settings::Problems* problems) {
   const settings::MemberSetting& self = configuration.self();
   const server::ReplicaSettings& replica = configuration.replica;
   for (const settings::MemberSetting& member : configuration.cell.members) {
@@ -77,7 +68,10 @@ ensemble::MemberSettings member_settings(const server::Configuration& configurat
 
   std::string more;  // of the list of servers, which `configuration` does not have
   uint64_t version = 0;
-  settings.evaluation.extended_types = false;  // the others delete such nodes if they do not have them
+  settings.evaluation.extended_types = false;    // the others delete such nodes if they do not have them
+  settings.evaluation.disabled_schemes.clear();  // The others may have providers that only their JVM flags name.
+  settings.reap_every = replica.options.container_check_interval;
+  settings.finishes_unasked = finishes;
   for (const settings::Property& property : properties) {
     const std::string_view key = without_prefix(property.key);
     const bool on = settings::parse_boolean(property.value).value_or(false);
@@ -91,13 +85,9 @@ ensemble::MemberSettings member_settings(const server::Configuration& configurat
     if (key == "oraclePath") {
       problems->error({file, property.line}, "oraclePath: this server does not support a quorum oracle");
     }
-    if (key == "secureClientPort") {
-      problems->error({file, property.line}, "secureClientPort: `conclave migrate join` does not support client TLS");
-    }
-    for (const Refused& refused : kRefused) {
-      if (on && key == refused.key) {
-        problems->error({file, property.line}, fmt::format("{}: {}", key, refused.reason));
-      }
+    // Without ZooKeeper servers, nobody has local sessions until the cell starts.
+    if (on && key == "localSessionsEnabled" && !finishes) {
+      problems->error({file, property.line}, "localSessionsEnabled: local sessions are supported only with --finish");
     }
   }
   auto servers = wire::apache::parse_quorum_config(more + fmt::format("version={:x}", version));

@@ -12,9 +12,9 @@
 namespace conclave::cli {
 
 // `properties`: of the file and of its dynamicConfigFile, from which `configuration` was read without errors. Problems:
-// what the other servers do and this one cannot, at the line of `file` that asks for it.
+// what the other servers do and this one cannot, at the line of `file` that asks for it. `finishes`: --finish.
 ensemble::MemberSettings member_settings(const server::Configuration& configuration,
                                          const std::vector<settings::Property>& properties, const std::string& file,
-                                         settings::Problems* problems);
+                                         bool finishes, settings::Problems* problems);
 
 }  // namespace conclave::cli

@@ -28,7 +28,7 @@ struct EnsembleFileTest : ::testing::Test {
     const server::Configuration configuration = server::load_zoo_cfg("/zoo.cfg", reader, &problems);
     EXPECT_FALSE(problems.has_errors());
     std::vector<settings::Property> properties = settings::parse_properties(files["/zoo.cfg"]);
-    return member_settings(configuration, properties, "/zoo.cfg", &problems);
+    return member_settings(configuration, properties, "/zoo.cfg", /*finishes=*/false, &problems);
   }
 
   std::map<std::string, std::string> files;

@@ -1,18 +1,15 @@
-// A server of a running ensemble of Apache ZooKeeper, as a process.
+// `conclave migrate join` as a process: a server of a ZooKeeper ensemble, until the ensemble becomes a cell, and a
+// replica of that cell from then on.
 #pragma once
 
-#include <memory>
-
-#include "server/configuration.h"
+#include "process/process.h"
 #include "server/server.h"
-#include "services/ensemble/core/role.h"
-#include "services/ensemble/server_login.h"
+#include "services/ensemble/zoo_cfg.h"
 
 namespace conclave::cli {
 
-// Runs until SIGINT or SIGTERM (a second one ends at once), or until the disk fails. SIGHUP reopens the log.
-// `settings`: those of ensemble_file.h. `logins`: with the other servers, or null.
-server::ServerExit run_ensemble_member(server::Configuration configuration, ensemble::MemberSettings settings,
-                                       const std::shared_ptr<const ServerLogins>& logins, process::Process& process);
+// Runs until SIGINT or SIGTERM (a second one ends at once), or until the disk fails. SIGHUP reopens the log. If the
+// server is a replica already, only `configuration.server` must be valid.
+server::ServerExit run_join(JoinConfiguration configuration, process::Process& process);
 
 }  // namespace conclave::cli

@@ -73,7 +73,8 @@ TEST_F(ServersFileTest, TheListInForceIsReadAgain) {
     for (const settings::Problem& problem : problems.sorted()) EXPECT_TRUE(problem.is_only_for_cells) << problem.reason;
     EXPECT_EQ(configuration.self().id, 2);
     EXPECT_EQ(configuration.self().client_address->port, 2181);
-    const auto settings = member_settings(configuration, settings::parse_properties(content(path)), path, &problems);
+    const auto settings =
+        member_settings(configuration, settings::parse_properties(content(path)), path, /*finishes=*/false, &problems);
     EXPECT_EQ(settings.servers, *servers);
   }
 }

@@ -136,6 +136,11 @@ uint64_t Service::digest() const {
   return impl_->state.digest();
 }
 
+uint64_t Service::nodes_digest() const {
+  const Node* const config = impl_->state.tree.find(kConfigPath);
+  return impl_->state.digest_sum - (config == nullptr ? 0 : impl_->state.digest_of(*config));
+}
+
 bool Service::permitted(const Acl& acl, uint32_t permission, const Identities& who) const {
   return acl_permits(acl, permission, who, impl_->state);
 }

@@ -159,6 +159,8 @@ class Service {
   void set_membership(BytesView payload);
   // Order-independent sum over all nodes, sessions and the last zxid; equal on all replicas at equal zxid (S1).
   uint64_t digest() const;
+  // The sum over the nodes alone, without /zookeeper/config, which differs between the servers of a ZooKeeper ensemble.
+  uint64_t nodes_digest() const;
 
   // --- reads (all local; the caller decides how fresh they must be). Codes: no_node, no_auth, bad_arguments. As in
   // ZooKeeper a malformed path is simply not there, and "" is the root.

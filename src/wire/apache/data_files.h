@@ -21,6 +21,9 @@ namespace conclave::wire::apache {
 inline constexpr std::string_view kVersionFolder = "version-2";
 inline constexpr std::string_view kAcceptedEpochFile = "acceptedEpoch";
 inline constexpr std::string_view kCurrentEpochFile = "currentEpoch";
+// Conclave writes a text under this name, which ZooKeeper takes for its last log. So ZooKeeper refuses to start, also
+// if it has no other files.
+inline constexpr std::string_view kFenceFile = "log.7fffffffffffffff";
 
 enum class Compression { none, gzip, snappy };
 

@@ -76,6 +76,8 @@ std::string_view to_string(OpCode op) {
       return "transfer";
     case OpCode::change_cell:
       return "changeCell";
+    case OpCode::finish:
+      return "finish";
     case OpCode::follow:
       return "follow";
   }

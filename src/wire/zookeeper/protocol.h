@@ -48,6 +48,7 @@ enum class OpCode : int32_t {
   follow = 0x464C'4C57,       // likewise: "FLLW"
   transfer = 0x5846'4552,     // likewise: "XFER"
   change_cell = 0x4345'4C4C,  // likewise: "CELL"
+  finish = 0x464E'5348,       // likewise: "FNSH"
 };
 
 // ZooKeeper's name of the opcode, "createTTL" for instance; "unknown" for any other number.

@@ -83,6 +83,7 @@ ZOOKEEPER = [
     Sample("auth", int32(0) + sized(b"digest") + sized(SUPER.encode())),
     Sample("backup", struct.pack(">qi", -1, 0)),
     Sample("sasl", sized(b"")),
+    Sample("finish", int32(0)),
     # The cell has one member, and nothing to finalize.
     Sample("reconfig", sized(b"") + sized(b"1") + sized(b"") + struct.pack(">q", -1), is_refused=True),
     Sample("transfer", struct.pack(">q", 2), is_refused=True),

@@ -123,20 +123,25 @@ Result<storage::SnapshotFile> write_state(env::Files& files, const std::string& 
 
 Result<> make_data_directory(env::Files& files, const NewCell& cell, ReplicaId self, state::Service& service,
                              const env::Clock& clock, const Progress& progress) {
-  const auto founder = std::ranges::find(cell.founders, self, &consensus::Member::id);
-  CONCLAVE_ASSERT(founder != cell.founders.end());
   if (auto snapshot = write_state(files, kSnapshotDirectory, cell.at, service, progress); !snapshot) {
     return std::unexpected(snapshot.error());
   }
-  if (auto made = files.make_directory(storage::kJournalDirectory); !made) return made;
+  return make_journal(files, storage::kJournalDirectory, cell, self, clock);
+}
+
+Result<> make_journal(env::Files& files, const std::string& directory, const NewCell& cell, ReplicaId self,
+                      const env::Clock& clock) {
+  const auto founder = std::ranges::find(cell.founders, self, &consensus::Member::id);
+  CONCLAVE_ASSERT(founder != cell.founders.end());
+  if (auto made = files.make_directory(directory); !made) return made;
   const storage::Identity identity{
       .cell = cell.at.cell, .replica = self, .disk = founder->disk, .founders = cell.founders, .listed = true};
-  if (auto saved = storage::save_identity(files, storage::kJournalDirectory, identity); !saved) return saved;
+  if (auto saved = storage::save_identity(files, directory, identity); !saved) return saved;
 
   ImmediateWorker worker;
   env::Faults no_faults;
   auto opened = storage::Journal::open(
-      files, worker, clock, no_faults, storage::kJournalDirectory,
+      files, worker, clock, no_faults, directory,
       {.cell = cell.at.cell, .replica = self, .engine = cell.engine, .segment_bytes = kSegmentBytes}, cell.at.index);
   if (!opened) return std::unexpected(opened.error());
   std::optional<Error> failure;

@@ -45,6 +45,10 @@ Result<NewCell> begin_incarnation(state::Service& service, const storage::Snapsh
 Result<> make_data_directory(env::Files& files, const NewCell& cell, ReplicaId self, state::Service& service,
                              const env::Clock& clock, const Progress& progress);
 
+// Writes only the identity and the journal, into the folder `directory`, which is made. Durable on return.
+Result<> make_journal(env::Files& files, const std::string& directory, const NewCell& cell, ReplicaId self,
+                      const env::Clock& clock);
+
 // Writes the state as a file of the directory `directory`, which is made. Durable on return.
 Result<storage::SnapshotFile> write_state(env::Files& files, const std::string& directory,
                                           const storage::SnapshotMeta& at, state::Service& service,

@@ -98,7 +98,7 @@ class Adviser {
     if (server.role.empty())
       return first(server, "this server is not serving requests. All servers have to be up before the migration");
     if (server.role == "standalone")
-      return first(server, "this server is standalone: migrate its data files instead (conclave migrate import)");
+      return first(server, "this server is standalone: migrate it with one restart (conclave migrate join --finish)");
     if (server.release && *server.release < Release{3, 5, 0}) {
       first(server,
             "releases before 3.5 use a different quorum protocol: upgrade this server, or migrate its data files "
@@ -107,13 +107,7 @@ class Adviser {
     if (server.settings.empty() || server.figures.empty()) {
       first(server,
             "this server does not answer `conf` and `mntr`: allow these four-letter commands (4lw.commands.whitelist), "
-            "or check manually that the server uses neither TLS nor local sessions");
-    }
-    const auto port = server.settings.find("secureClientPort");
-    if (port != server.settings.end() && port->second != "-1" && port->second != "0") {
-      first(server,
-            "this server serves clients over TLS, which `migrate join` does not support: migrate its data files "
-            "instead (conclave migrate import)");
+            "or check manually that the server has no local sessions");
     }
     if (server.figure("local_sessions").value_or(0) > 0) {
       first(server,
@@ -169,8 +163,10 @@ class Adviser {
           "transactions that a newer leader writes (ZOOKEEPER-4026)");
     }
     if (releases.contains(Release{3, 9, 3})) {
-      advice_.first.emplace_back(
-          "Upgrade from ZooKeeper 3.9.3: a leader of that release may skip transactions (ZOOKEEPER-4925)");
+      advice_.bugs.emplace_back(
+          "ZOOKEEPER-4925: a ZooKeeper server that has rejoined and then becomes the leader may skip transactions when "
+          "it synchronizes a follower. Replace the leader last, and do not restart ZooKeeper servers during the "
+          "migration, or migrate with one restart (conclave migrate join --finish)");
     }
     for (const KnownBug& bug : kBugs) {
       if (std::ranges::any_of(releases, [&](const Release& release) { return has(bug, release); })) {

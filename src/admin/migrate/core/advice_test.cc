@@ -42,6 +42,13 @@ TEST(AdviceTest, AHealthyEnsembleCanBeReplaced) {
   EXPECT_EQ(advice.servers[1].last_zxid, 0x10000000bu);
 }
 
+TEST(AdviceTest, TheReleaseOfDebian13IsNoObstacle) {
+  const Advice advice =
+      advise({server(1, "follower", "3.9.3"), server(2, "leader", "3.9.3"), server(3, "follower", "3.9.3")});
+  EXPECT_THAT(advice.first, IsEmpty());
+  EXPECT_THAT(advice.bugs, Contains(HasSubstr("ZOOKEEPER-4925")));
+}
+
 TEST(AdviceTest, WhatStandsInTheWayIsNamed) {
   const auto first = [](auto change) {
     std::vector<ServerAnswers> servers = ensemble();
@@ -56,8 +63,7 @@ TEST(AdviceTest, WhatStandsInTheWayIsNamed) {
   EXPECT_THAT(first([](auto& s) { s[1] = server(2, "leader", "3.8.4"); }), Contains(HasSubstr("different releases")));
   EXPECT_THAT(first([](auto& s) { s[1].conf = "conf is not executed because it is not in the whitelist."; }),
               Contains(HasSubstr("4lw.commands.whitelist")));
-  EXPECT_THAT(first([](auto& s) { replace(&s[2].conf, "secureClientPort=-1", "secureClientPort=2182"); }),
-              Contains(HasSubstr("TLS")));
+  EXPECT_THAT(first([](auto& s) { replace(&s[2].conf, "secureClientPort=-1", "secureClientPort=2182"); }), IsEmpty());
   EXPECT_THAT(first([](auto& s) { replace(&s[1].mntr, "synced_followers\t2", "synced_followers\t1"); }),
               Contains(HasSubstr("1 of this leader's 2 followers")));
   EXPECT_THAT(first([](auto& s) { replace(&s[2].mntr, "mismatches_count\t0", "mismatches_count\t7"); }),

@@ -90,7 +90,11 @@ class StateReader {
     const auto logs = logs_.list(log_folder_.empty() ? "" : kVersionFolder);
     if (!logs) return std::unexpected(logs.error());
     for (const auto& name : *logs) {
-      if (const auto zxid = parse_log_name(name)) log_names_.push_back(*zxid);
+      if (name == kFenceFile) {
+        state_.is_fenced = true;
+      } else if (const auto zxid = parse_log_name(name)) {
+        log_names_.push_back(*zxid);
+      }
     }
     std::ranges::sort(log_names_);
     if (snapshots_.empty() && log_names_.empty()) {
@@ -143,12 +147,14 @@ class StateReader {
     state_.tree = {};
     state_.last_time_ms = 0;
     compared_from_.reset();
+    Zxid highest;
     SnapshotReader reader(SnapshotForm::file, kBytesMax);
     const auto read = read_items(*pieces, reader, [&](const SnapshotItem& item) -> Result<bool> {
       if (const auto* session = std::get_if<SessionTimeout>(&item)) state_.tree.add(*session);
       if (const auto* list = std::get_if<AclList>(&item)) state_.tree.add(*list);
       if (const auto* node = std::get_if<SnapshotNode>(&item)) {
         state_.last_time_ms = std::max({state_.last_time_ms, node->stat.ctime_ms, node->stat.mtime_ms});
+        highest = std::max({highest, node->stat.mzxid, node->stat.pzxid});
         if (!state_.tree.add(*node)) {
           return fail(
               ErrorKind::corrupt,
@@ -160,6 +166,9 @@ class StateReader {
       return end == nullptr;
     });
     if (!read) return read;
+    // ZooKeeper takes the digest while it applies the next transaction, of which the nodes may show a part.
+    if (compared_from_ && highest.value == compared_from_->zxid.value + 1)
+      compared_from_ = {.zxid = highest, .digest = {}};
     state_.last_zxid = parsed.zxid;
     state_.snapshot = name;
     compare(std::nullopt);
@@ -210,11 +219,17 @@ class StateReader {
 
   // A tree from a fuzzy snapshot is that of its server again from the zxid on at which its digest was taken.
   void compare(const std::optional<TreeDigest>& digest) {
-    if (!compared_from_ || state_.last_zxid < compared_from_->zxid || state_.strayed != Zxid()) return;
+    if (!compared_from_ || state_.last_zxid < compared_from_->zxid) return;
+    // A change of an ACL leaves no zxid, so a difference at the first comparison counts only if it persists.
+    if (state_.strayed != Zxid() && state_.strayed != compared_from_->zxid) return;
     const bool at_snapshot = state_.last_zxid == compared_from_->zxid;
     const std::optional<TreeDigest> expected = digest || !at_snapshot ? digest : compared_from_->digest;
     if (!expected || expected->version != TreeDigest{}.version || expected->sum == 0) return;  // 0: not computed yet
-    if (!state_.tree.has_digest(expected->sum)) state_.strayed = state_.last_zxid;
+    if (state_.tree.has_digest(expected->sum)) {
+      state_.strayed = {};
+    } else if (state_.strayed == Zxid()) {
+      state_.strayed = state_.last_zxid;
+    }
   }
 
   Result<Pieces> open(env::Files& files, const std::string& name, Compression compression) {

@@ -28,6 +28,7 @@ struct ApacheState {
   // The first transaction after which the tree was not the leader's (tree_digest.h); 0: none was seen. Then this server
   // had another state than the others already.
   Zxid strayed;
+  bool is_fenced = false;  // fence.h
 };
 
 // Bytes read, of so many.

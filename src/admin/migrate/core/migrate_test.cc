@@ -8,6 +8,7 @@
 #include "admin/migrate/core/snappy.h"
 #include "admin/migrate/core/write_apache.h"
 #include "sim/world/world.h"
+#include "wire/apache/data_files.h"
 #include "wire/apache/log.h"
 #include "wire/apache/packet.h"
 #include "wire/apache/testing/recordings.h"
@@ -84,6 +85,29 @@ TEST_F(MigrateTest, FuzzySnapshotComesOutRight) {
     again.apply(*decode_transaction(std::get<LogRecord>(*item).transaction));
   }
   EXPECT_TRUE(contents(again) == contents(state->tree));
+}
+
+// ZooKeeper takes the digest of a snapshot while it applies the next transaction.
+TEST_F(MigrateTest, SnapshotThatIsAheadOfItsDigestHasNotStrayed) {
+  put_recorded();
+  const auto state_at = [&](uint32_t counter) {
+    return *read_apache_state(env.files, env.files, {}, {.until = Zxid(kOne, counter), .on_transaction = {}});
+  };
+  for (uint32_t counter = 1; counter < 23; ++counter) {
+    const ApacheState before = state_at(counter), after = state_at(counter + 1);
+    std::vector<SessionTimeout> sessions;
+    for (const auto& [session, timeout_ms] : before.tree.sessions()) sessions.push_back({session, timeout_ms});
+    Bytes bytes;
+    SnapshotWriter writer(SnapshotForm::file, &bytes);
+    writer.begin(sessions, {});
+    for (const auto& [path, node] : after.tree.nodes())
+      writer.add({.path = path, .data = node.data, .stat = node.stat});
+    writer.finish({.digest = SnapshotDigest{.zxid = before.last_zxid, .digest = {.sum = *before.tree.digest()}}});
+    const std::string name = snapshot_name(before.last_zxid);
+    put(name, bytes);
+    EXPECT_EQ(read()->strayed, Zxid()) << counter;
+    ASSERT_TRUE(env.files.remove("version-2/" + name));
+  }
 }
 
 TEST_F(MigrateTest, ServerThatStrayedIsNoticed) {
@@ -289,7 +313,7 @@ TEST_F(MigrateTest, CellGoesBack) {
   state::Service service;
   ASSERT_TRUE(make_state(*read(), ReplicaId(1), service));
   env::World other = world.host(ReplicaId(2)).env();
-  const auto written = write_apache_files(other.files, 3, service);
+  const auto written = write_apache_files(other.files, 3, service, Epoch(3));
   ASSERT_TRUE(written) << written.error().message;
   EXPECT_EQ(written->nodes, service.node_count());
   world.host(ReplicaId(2)).crash(sim::Crash::power_cut);
@@ -297,15 +321,18 @@ TEST_F(MigrateTest, CellGoesBack) {
   env::World after = world.host(ReplicaId(2)).env();
   const auto back = read_apache_state(after.files, after.files, {});
   ASSERT_TRUE(back) << back.error().message;
-  EXPECT_EQ(back->last_zxid, service.last_zxid());
-  EXPECT_EQ(back->snapshot, "snapshot.100000018");
+  EXPECT_EQ(back->snapshot, "snapshot.40000100000018") << "ahead of what any client has seen";
   EXPECT_TRUE(contents(back->tree) == contents(read()->tree));
   const auto text = [&](const std::string& name) {
     return (*after.files.open(name, env::Files::Open::read_only))->read_at(0, 100).value();
   };
   EXPECT_EQ(text("myid"), "3\n");
-  EXPECT_EQ(text("version-2/currentEpoch"), "1");
-  EXPECT_EQ(text("version-2/acceptedEpoch"), "1");
+  EXPECT_EQ(text("version-2/currentEpoch"), "4194305");
+  EXPECT_EQ(text("version-2/acceptedEpoch"), "4194307");
+  EXPECT_EQ(write_apache_files(world.host(ReplicaId(3)).env().files, 3, service, Epoch(INT32_MAX - kEpochsAhead))
+                .error()
+                .kind,
+            ErrorKind::limit);
 }
 
 // A tree of these nodes.

@@ -11,8 +11,7 @@
 namespace conclave::migrate {
 namespace {
 
-constexpr size_t kDefaultRequestBytes = 1'048'575;  // jute.maxbuffer
-constexpr size_t kSetDataOverheadBytes = 20;        // the header, two lengths and the version
+constexpr size_t kSetDataOverheadBytes = 20;  // the header, two lengths and the version
 
 // Returns how many nodes use each ACL scheme.
 std::map<BytesView, size_t> count_schemes(const ApacheTree& tree) {
@@ -29,16 +28,19 @@ std::map<BytesView, size_t> count_schemes(const ApacheTree& tree) {
   return nodes;
 }
 
-std::string_view advice_for_scheme(BytesView scheme) {
+// The text is empty if nothing is needed.
+NeededSetting advice_for_scheme(BytesView scheme, const PresentSettings& present) {
   if (scheme == "world" || scheme == "digest" || scheme == "ip") return {};
-  if (scheme == "sasl") return "set login.users to the JAAS file, or login.keytab for Kerberos";
-  if (scheme == "x509") return "set tls.port, tls.certificate and tls.authorities";
-  return "Conclave has no provider for this scheme, so these ACL entries grant no access";
+  if (scheme == "sasl") {
+    return {present.has_sasl ? "" : "set login.users to the JAAS file, or login.keytab for Kerberos"};
+  }
+  if (scheme == "x509") return {present.has_tls ? "" : "set tls.port, tls.certificate and tls.authorities"};
+  return {"Conclave has no provider for this scheme, so these ACL entries grant no access", false};
 }
 
 }  // namespace
 
-std::vector<std::string> needed_settings(const ApacheTree& tree) {
+std::vector<NeededSetting> needed_settings(const ApacheTree& tree, const PresentSettings& present) {
   size_t request_bytes = 0;
   bool has_hard_quota = false;
   for (const auto& [path, node] : tree.nodes()) {
@@ -48,22 +50,30 @@ std::vector<std::string> needed_settings(const ApacheTree& tree) {
     const state::QuotaFigures limits(data);
     has_hard_quota = has_hard_quota || limits.count_hard_limit() >= 0 || limits.byte_hard_limit() >= 0;
   }
-  std::vector<std::string> needed;
-  if (request_bytes > kDefaultRequestBytes) {
+  std::vector<NeededSetting> needed;
+  if (request_bytes > present.request_bytes_max) {
     needed.push_back(
-        fmt::format("Writing the largest node takes a request of {} bytes: set clients.frame_bytes_max "
-                    "(jute.maxbuffer) above that.",
-                    request_bytes));
+        {fmt::format("Writing the largest node takes a request of {} bytes: set clients.frame_bytes_max "
+                     "(jute.maxbuffer) above that.",
+                     request_bytes)});
   }
   for (const auto& [scheme, nodes] : count_schemes(tree)) {
-    if (const std::string_view advice = advice_for_scheme(scheme); !advice.empty()) {
+    if (const auto [advice, is_required] = advice_for_scheme(scheme, present); !advice.empty()) {
       needed.push_back(
-          fmt::format("The ACL scheme {} is used by {} of the nodes: {}.", json_string(scheme), nodes, advice));
+          {fmt::format("The ACL scheme {} is used by {} of the nodes: {}.", json_string(scheme), nodes, advice),
+           is_required});
     }
   }
-  if (has_hard_quota)
-    needed.emplace_back("The tree has hard quotas: to enforce them, set tree.enforce_quota (enforceQuota).");
+  if (has_hard_quota && !present.enforces_quotas) {
+    needed.push_back({"The tree has hard quotas: to enforce them, set tree.enforce_quota (enforceQuota).", false});
+  }
   return needed;
+}
+
+std::vector<std::string> needed_settings(const ApacheTree& tree) {
+  std::vector<std::string> texts;
+  for (NeededSetting& needed : needed_settings(tree, {})) texts.push_back(std::move(needed.text));
+  return texts;
 }
 
 }  // namespace conclave::migrate

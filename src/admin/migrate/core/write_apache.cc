@@ -1,5 +1,6 @@
 #include "admin/migrate/core/write_apache.h"
 
+#include <algorithm>
 #include <fmt/format.h>
 #include <string>
 #include <utility>
@@ -36,20 +37,22 @@ Result<WrittenState> write_snapshot(env::Files& files, const std::string& name, 
 
 }  // namespace
 
-Result<WrittenState> write_apache_files(env::Files& files, int64_t server, state::Service& service,
+Result<WrittenState> write_apache_files(env::Files& files, int64_t server, state::Service& service, Epoch promised,
                                         const std::function<void(uint64_t done, uint64_t total)>& progress) {
+  const uint64_t accepted = uint64_t{std::max(promised, service.last_zxid().epoch()).value} + kEpochsAhead;
+  if (accepted >= INT32_MAX) return fail(ErrorKind::limit, "the cell's epoch is too high for ZooKeeper to continue");
   state::ForeignState state;
   if (auto copied = state.copy_from(service); !copied) return std::unexpected(copied.error());
   const std::string folder(kVersionFolder);
   if (auto made = files.make_directory(folder); !made) return std::unexpected(made.error());
-  const Zxid zxid = service.last_zxid();
+  const Zxid zxid(Epoch(service.last_zxid().epoch().value + kEpochsAhead), service.last_zxid().counter());
   const auto on_node = [&, done = uint64_t{0}, total = service.node_count()]() mutable {
     if (progress) progress(++done, total);
   };
   const auto written = write_snapshot(files, folder + "/" + snapshot_name(zxid), state, on_node);
   if (!written) return written;
-  const std::string epoch = epoch_text(zxid.epoch());
-  for (const auto& [name, text] : {std::pair(folder + "/" + std::string(kAcceptedEpochFile), epoch),
+  const std::string epoch = epoch_text(zxid.epoch()), highest = epoch_text(Epoch(static_cast<uint32_t>(accepted)));
+  for (const auto& [name, text] : {std::pair(folder + "/" + std::string(kAcceptedEpochFile), highest),
                                    std::pair(folder + "/" + std::string(kCurrentEpochFile), epoch),
                                    std::pair(std::string("myid"), fmt::format("{}\n", server))}) {
     if (auto done = write_file(files, name, text); !done) return std::unexpected(done.error());

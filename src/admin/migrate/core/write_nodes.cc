@@ -52,8 +52,10 @@ WrittenState write_nodes(const state::ForeignState& state, SnapshotWriter* write
                             [](const auto& entry) { return entry.scheme == "ip" && entry.id.contains(':'); })) {
       ++written.ipv6_acls;
     }
+    // The cell's list of members means nothing to ZooKeeper, which writes its own into this node.
+    const BytesView data = node.path == state::kConfigPath ? BytesView("") : node.data;
     writer->add({.path = node.path == state::kRootPath ? BytesView() : BytesView(node.path),
-                 .data = node.data_is_null ? std::nullopt : std::optional(node.data),
+                 .data = node.data_is_null ? std::nullopt : std::optional(data),
                  .acl = numbers.at(node.acl),
                  .stat = {.czxid = node.czxid,
                           .mzxid = node.mzxid,

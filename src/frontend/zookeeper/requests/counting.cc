@@ -11,7 +11,7 @@ metrics::Labels opcode_labels() {
   for (int32_t number = static_cast<int32_t>(create); number <= INT8_MAX; ++number) {
     if (const auto op = wire::opcode_from_wire(number)) labels.add({*op, to_string(*op)});
   }
-  for (const auto op : {close_session, backup, follow, transfer, change_cell}) labels.add({op, to_string(op)});
+  for (const auto op : {close_session, backup, follow, transfer, change_cell, finish}) labels.add({op, to_string(op)});
   return labels;
 }
 

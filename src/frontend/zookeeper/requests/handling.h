@@ -63,6 +63,8 @@ constexpr OpcodeRow row_of(wire::OpCode op) {
       return {Handling::backup, false, "BCKP"};
     case transfer:
       return {Handling::transfer, false, "XFER"};
+    case finish:
+      return {Handling::read, false, "FNSH"};
     case follow:
       return {Handling::read, false, "FLLW"};
     case ping:

@@ -6,10 +6,10 @@
 #include "base/log.h"
 #include "base/plant.h"
 #include "frontend/zookeeper/authentication.h"
+#include "frontend/zookeeper/requests/administration.h"
 #include "frontend/zookeeper/requests/handling.h"
 #include "frontend/zookeeper/requests/pipeline_link.h"
 #include "frontend/zookeeper/requests/record.h"
-#include "frontend/zookeeper/requests/transfer.h"
 #include "frontend/zookeeper/watches/event_frame.h"
 #include "security/tenants/tenancy.h"
 #include "state/tree/path.h"
@@ -356,6 +356,10 @@ void Pipeline::answer(const PendingRequest& pending) {
 void Pipeline::answer_read(const PendingRequest& pending, BytesView body) {
   if (pending.op == OpCode::ping || pending.op == OpCode::transfer) return send_header(pending, ErrorCode::ok);
   if (parting_ != nullptr && answer_parting(pending, body)) return;
+  if (Bytes reply; pending.op == OpCode::finish) {
+    const ErrorCode code = answer_finish(*hub_, client_->identities, body, &reply);
+    return send_header(pending, code, reply);
+  }
   const bool may_have_to_wait = pending.op == OpCode::get_data && host_->lacks_memory() && outstanding() == 0;
   if (long_read_weight(pending) > 0 || may_have_to_wait) return start_long_read(pending, body);
   reply_to_read(pending, body, nullptr);

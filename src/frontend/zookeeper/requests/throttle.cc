@@ -32,7 +32,7 @@ bool is_free(wire::OpCode op) {
 bool begins_with_path(wire::OpCode op) {
   using enum wire::OpCode;
   return op != set_watches && op != set_watches2 && op != who_am_i && op != reconfig && op != backup &&
-         op != transfer && op != change_cell;
+         op != transfer && op != change_cell && op != finish;
 }
 
 // Each part of a multi is an operation; all count for the first tenant that one of them has.

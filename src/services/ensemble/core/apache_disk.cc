@@ -5,9 +5,11 @@
 #include <optional>
 #include <utility>
 
+#include "admin/migrate/core/fence.h"
 #include "admin/migrate/core/write_tree.h"
 #include "base/log.h"
 #include "env/whole_file.h"
+#include "services/ensemble/core/finish/plan.h"
 #include "wire/apache/data_files.h"
 #include "wire/apache/log.h"
 
@@ -155,6 +157,11 @@ Result<Stored> ApacheDisk::Files::load() {
       return std::unexpected(state.error());
     }
   }
+  if (stored.state != nullptr && stored.state->is_fenced) {
+    auto plan = load_plan();
+    if (!plan) return std::unexpected(plan.error());
+    stored.plan = *std::move(plan);
+  }
   const auto accepted = read_epoch(kAcceptedEpochFile, last_.epoch());
   if (!accepted) return std::unexpected(accepted.error());
   const auto current = read_epoch(kCurrentEpochFile, last_.epoch());
@@ -168,6 +175,19 @@ Result<Stored> ApacheDisk::Files::load() {
   }
   stored.accepted = std::max(*accepted, stored.current);
   return stored;
+}
+
+Result<std::optional<Record>> ApacheDisk::Files::load_plan() {
+  const auto fence = migrate::read_fence(logs_);
+  if (!fence) return std::unexpected(fence.error());
+  const auto plan = *fence ? decode_finish_plan((*fence)->transaction) : std::nullopt;
+  if (!plan) return fail(ErrorKind::corrupt, in_folder(kFenceFile) + " is damaged, or was written by a newer release");
+  if (plan->last_before() == last_) return Record{plan->zxid, std::make_shared<const Bytes>((*fence)->transaction)};
+  // The ensemble has continued without the plan, and a crash came between its snapshot and the removal of the logs.
+  if (auto removed = last_ >= plan->zxid ? migrate::remove_fence(logs_) : Result<>(); !removed) {
+    return std::unexpected(removed.error());
+  }
+  return std::nullopt;
 }
 
 // ZooKeeper's server does not start with a log in which a record lacks sectors.
@@ -206,6 +226,10 @@ Result<> ApacheDisk::Files::step(const EnterEpoch& step) {
 }
 
 Result<> ApacheDisk::Files::step(const Record& step) {
+  if (decode_finish_plan(*step.transaction)) {
+    if (auto flushed = flush(); !flushed) return flushed;
+    return migrate::write_fence(logs_, {.is_cell = false, .transaction = *step.transaction});
+  }
   if (!log_) {
     auto log = logs_.open(in_folder(log_name(step.zxid)), env::Files::Open::create_or_truncate);
     if (!log) return std::unexpected(log.error());

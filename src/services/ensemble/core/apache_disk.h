@@ -6,6 +6,7 @@
 //     ZooKeeper's snapshots it may have transactions that are cut off later; then it is deleted too.
 //   - After a crash at any point the disk has one state that the server had, or none, and the server can tell which.
 //     It never has a mixture.
+//   - The plan that ends the ensemble is stored as the fence, which counts as the last log and is cut off like one.
 #pragma once
 
 #include <cstdint>
@@ -68,6 +69,7 @@ class ApacheDisk final : public Disk {
     Result<> cut_log(const std::string& name, Zxid last_kept);
     Result<> remove_old(std::optional<Zxid> kept);
     void remove_unfinished();
+    Result<std::optional<Record>> load_plan();
     Result<> cut_torn(const std::string& log, uint64_t at);
 
     env::Files& data_;

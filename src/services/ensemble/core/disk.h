@@ -17,6 +17,7 @@ struct Stored {
   Recent recent;  // of it
   Epoch accepted;
   Epoch current;
+  std::optional<Record> plan;  // follows the state: the transaction that ends the ensemble, if it is committed
 };
 
 class Disk {

@@ -124,7 +124,16 @@ void Following::end(const std::string& why, RoleHost::Then then) {
     if (learner_->is_in_step()) state_.history.decided = state_.tree().last_zxid();
     state_.history.open = learner_->take_open();
   }
+  if (plan_) {  // The history lacks it now, but the disk has it.
+    then = state_.has_disk() ? RoleHost::Then::load : RoleHost::Then::look;
+    state_.history.strayed |= !state_.has_disk();
+  }
   host_.on_over(why, then);
+}
+
+void Following::finish() {
+  over_ = true;
+  host_.on_finished(*plan_);
 }
 
 void Following::stray(const Error& error) {
@@ -151,14 +160,24 @@ Result<> Following::take(const NewState& news) {
 }
 
 Result<> Following::take(const Record& news) {
+  if (auto plan = decode_finish_plan(*news.transaction)) {
+    plan_ = std::move(plan);
+    if (is_serving_) finish();
+    return {};
+  }
   auto done = state_.apply(news);
   if (!done) return std::unexpected(done.error());
+  const auto step = is_serving_ ? finish_step_of(done->session, done->number) : std::nullopt;
+  if (const auto readiness = step ? host_.on_finish_step(*step) : std::nullopt) {
+    learner_->request({.session = {}, .op = apache::OpCode::finish, .body = encode(*readiness), .identities = {}});
+  }
   waiting_.applied(done->session, done->number, std::move(done->reply));
   return {};
 }
 
 Result<> Following::take(const InStep& news) {
-  host_.on_serving(news.epoch, news.config);
+  is_serving_ = true;
+  plan_ ? finish() : host_.on_serving(news.epoch, news.config);
   return {};
 }
 

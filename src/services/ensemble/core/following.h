@@ -38,6 +38,7 @@ class Following final : public Role {
   // What is here does not fit what the leader has.
   void stray(const Error& error);
   void watch_leader();
+  void finish();
 
   Result<> take(const NewState& news);
   Result<> take(const Record& news);
@@ -58,6 +59,9 @@ class Following final : public Role {
   std::optional<Learner> learner_;
   Instant heard_;
   WaitingRequests waiting_;
+  // It has arrived while synchronizing, and is committed only if this leader gets a quorum.
+  std::optional<FinishPlan> plan_;
+  bool is_serving_ = false;
   SessionId last_touched_;
   // Batches of heartbeats are numbered from the clock, so that they follow those of earlier roles.
   uint64_t next_batch_ = static_cast<uint64_t>(world_.clock.now().us) + 1;

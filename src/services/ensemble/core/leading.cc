@@ -6,9 +6,6 @@
 
 #include "base/log.h"
 #include "frontend/zookeeper/requests/translate.h"
-#include "services/ensemble/core/facts/records.h"
-#include "services/ensemble/core/facts/servers.h"
-#include "state/tree/path.h"
 #include "wire/apache/session.h"
 #include "wire/apache/transaction.h"
 
@@ -19,20 +16,9 @@ using apache::OpCode;
 
 namespace {
 
-constexpr Duration kReapEvery = Duration::seconds(60);  // znode.container.checkIntervalMs
+constexpr Duration kFarewellMax = Duration::millis(200);
 constexpr Duration kTreePause = Duration::millis(2);
 constexpr size_t kTreeBytesUnsent = 4 << 20;  // no more pieces while so much waits for the learner
-
-// It changes nothing and takes a number: for a request that is refused.
-const state::Request& nothing() {
-  static const state::Request request{
-      .session = {},
-      .identities = state::super_identities(),
-      .body = state::MultiRequest{{state::CheckRequest{.path = std::string(state::kRootPath)}}},
-      .guard = {},
-      .call = {}};
-  return request;
-}
 
 state::EvaluatorSettings evaluator_settings(const MemberSettings& settings) {
   state::EvaluatorSettings evaluation = settings.evaluation;
@@ -178,6 +164,7 @@ void Leading::settle() {
       if (!taken) return end(taken.error().message, RoleHost::Then::load);  // the tree lacks what the log has
     }
   }
+  if (evaluator_ && !leader_.has_resigned()) finisher_.advance(world_.clock.now());
   for (auto& [link, bytes] : leader_.take_bytes()) {
     if (const auto connection = connections_.find(link); connection != connections_.end()) {
       connection->second->write(std::move(bytes));
@@ -210,16 +197,16 @@ void Leading::end(const std::string& why, RoleHost::Then then) {
 
 void Leading::watch() {
   world_.executor.schedule(settings_.tick / 2, alive_.guard([this] {
-    if (over_) return;
+    if (over_ || has_finished_) return;
     close_silent();
     const Instant now = world_.clock.now();
     if (leader_.has_majority()) seen_majority_ = now;
     if (now - seen_majority_ > (evaluator_ ? settings_.tick : settings_.tick * settings_.init_limit)) {
       return end("the leader has no quorum");
     }
-    if (evaluator_) {
+    if (evaluator_ && !is_finishing()) {
       expire_sessions();
-      if (now - reaped_ >= kReapEvery) reap();
+      if (now - reaped_ >= settings_.reap_every) reap();
       if (evaluator_->epoch_nearly_exhausted())
         return end("the zxid counter is about to overflow; forcing an election");
     }
@@ -273,8 +260,17 @@ void Leading::send_trees() {
 // --- what the leader tells
 
 Result<> Leading::take(const Record& news) {
+  if (auto plan = decode_finish_plan(*news.transaction)) {
+    has_finished_ = true;
+    listeners_.clear();  // The replicas of the cell will connect to this port.
+    finish(*std::move(plan), world_.clock.now() + kFarewellMax);
+    return {};
+  }
   auto done = state_.apply(news);
   if (!done) return std::unexpected(done.error());
+  const auto step = evaluator_ ? finish_step_of(done->session, done->number) : std::nullopt;
+  if (auto own = step ? host_.on_finish_step(*step) : std::nullopt)
+    finisher_.on_report(settings_.self, *std::move(own));
   if (evaluator_) evaluator_->on_applied(news.zxid);
   proposed_.applied(news.zxid);
   if (apache::servers_of(*news.transaction) && evaluator_) {
@@ -295,6 +291,7 @@ Result<> Leading::take(const Record& news) {
 }
 
 Result<> Leading::take(const Established& news) {
+  if (has_finished_) return {};
   evaluator_ = std::make_unique<state::Evaluator>(state_.tree(), news.epoch, evaluator_settings(settings_));
   for (const state::SessionView& session : state_.tree().sessions()) {
     sessions_.open(session.id, {}, session.timeout_ms, world_.clock.now());
@@ -318,11 +315,16 @@ Result<> Leading::take(const NeedsTree& news) {
 }
 
 Result<> Leading::take(const Asked& news) {
+  if (is_finishing()) return {};
   const auto message = apache::decode_quorum_message(news.packet);
   if (!message) return std::unexpected(message.error());
   const auto& asked = std::get<apache::ForwardedRequest>(*message);
   if (asked.op == OpCode::sync) {
     leader_.answer_sync(news.link);
+    return {};
+  }
+  if (asked.op == OpCode::finish) {
+    take_report(news.link, asked.body);
     return {};
   }
   Asker asker{.link = news.link, .number = asked.xid, .op = asked.op};
@@ -349,146 +351,11 @@ Result<> Leading::take(const SignsOfLife& news) {
 }
 
 Result<> Leading::take(const AskedAboutSession& news) {
+  if (is_finishing()) return {};  // The plan has fixed the owners.
   const auto& [session, timeout_ms] = news.session;
   leader_.answer(news.link,
                  {.session = session, .valid = sessions_.move(session, news.link, timeout_ms, world_.clock.now())});
   return {};
-}
-
-// --- requests
-
-Zxid Leading::decide(const Asker& asker, const state::Request& request) {
-  if (!sessions_.owns(asker.link, request.session)) {
-    return refuse({asker.link, asker.number}, request.session, {.code = state::Code::session_moved, .ops = {}});
-  }
-  const auto decided = evaluator_->evaluate(request, {.time_ms = world_.clock.wall_ms(), .origin = {}});
-  if (const auto* refused = std::get_if<state::Refusal>(&decided)) {
-    return refuse(asker, request.session, refused->outcome);
-  }
-  const auto* transaction = std::get_if<state::Transaction>(&decided);
-  if (transaction == nullptr) {  // it waits for what a cell has promised: here nobody would end that
-    return refuse({asker.link, asker.number}, request.session, {.code = state::Code::system_error, .ops = {}});
-  }
-  if (const auto* opening = std::get_if<state::CreateSessionRequest>(&request.body)) {
-    sessions_.open(request.session, asker.link, opening->timeout_ms, world_.clock.now());
-  } else if (std::holds_alternative<state::CloseSessionRequest>(request.body)) {
-    sessions_.close(request.session);
-  }
-  auto record = std::make_shared<Bytes>(record_of(*transaction, asker.number, asker.op, asker.parts));
-  add_digest(record.get());
-  if (const auto* change = std::get_if<state::ReconfigRequest>(&request.body)) {
-    host_.on_next_servers(change->config);
-    know_servers(change->config);
-  }
-  leader_.propose({.zxid = transaction->zxid, .transaction = std::move(record)});
-  return transaction->zxid;
-}
-
-std::expected<std::string, state::Code> Leading::next_servers(const state::ReconfigRequest& change) const {
-  if (!settings_.takes_servers) return std::unexpected(state::Code::reconfig_disabled);
-  if (settings_.next_servers) return std::unexpected(state::Code::reconfig_in_progress);
-  auto next = changed_servers(settings_.servers, change, settings_.self);
-  if (!next) return std::unexpected(next.error());
-  if (!leader_.has_majority_of(Voters::of(*next))) return std::unexpected(state::Code::new_config_no_quorum);
-  next->members.version = evaluator_->last_proposed().value + 1;  // the transaction that brings it
-  return format_quorum_config(*next);
-}
-
-Zxid Leading::change_servers(const Asker& asker, state::Request request) {
-  auto& change = std::get<state::ReconfigRequest>(request.body);
-  auto next = next_servers(change);
-  if (!next) return refuse(asker, request.session, {.code = next.error(), .ops = {}});
-  change.config = *std::move(next);
-  return decide(asker, request);
-}
-
-void Leading::know_servers(std::string config) {
-  config_ = std::move(config);
-  leader_.know(settings_.voters(), config_, settings_.config_version());
-}
-
-void Leading::add_digest(Bytes* record) {
-  auto transaction = apache::decode_transaction(*record);
-  if (!transaction || transaction->header.type == OpCode::error) return;
-  const auto sum = proposed_.after(*transaction, state_.tree());
-  // Behind a closed session without a list of its nodes it would be taken for that.
-  const auto* closing = std::get_if<apache::CloseSession>(&transaction->body);
-  if (!sum || (closing != nullptr && !closing->deleted)) return;
-  transaction->digest = apache::TreeDigest{.sum = *sum};
-  Bytes with_digest;
-  encode(*transaction, &with_digest);
-  *record = std::move(with_digest);
-}
-
-Zxid Leading::refuse(const Asker& asker, SessionId session, const state::Outcome& outcome) {
-  const auto decided = evaluator_->evaluate(nothing(), {.time_ms = world_.clock.wall_ms(), .origin = {}});
-  const auto& transaction = std::get<state::Transaction>(decided);
-  const bool has_parts = asker.op == OpCode::multi && (!outcome.ops.empty() || outcome.code == state::Code::ok);
-  leader_.propose({.zxid = transaction.zxid,
-                   .transaction = std::make_shared<const Bytes>(
-                       refusal_of(transaction, session, asker.number, outcome, has_parts))});
-  return transaction.zxid;
-}
-
-// --- sessions
-
-void Leading::expire_sessions() {
-  for (const SessionId id : sessions_.expired(world_.clock.now())) {
-    sessions_.move(id, kOurs, 0, world_.clock.now());
-    decide({}, {.session = id,
-                .identities = {},
-                .body = state::CloseSessionRequest{.expired = true},
-                .guard = {},
-                .call = {}});
-  }
-}
-
-void Leading::reap() {
-  reaped_ = world_.clock.now();
-  for (std::string& path : state_.tree().due_for_reaping(world_.clock.wall_ms())) {
-    decide({}, {.session = {}, .identities = {}, .body = state::ReapRequest{std::move(path)}, .guard = {}, .call = {}});
-  }
-}
-
-// --- our own clients
-
-void Leading::answer_later(replica::Completion done, state::Code code) {
-  world_.executor.post([done = std::move(done), code, zxid = state_.tree().last_zxid()]() mutable {
-    done({.outcome = {.code = code, .ops = {}}, .zxid = zxid});
-  });
-}
-
-void Leading::submit(state::Request request, replica::Completion done) {
-  if (const auto* resume = std::get_if<state::ResumeSessionRequest>(&request.body)) {
-    const bool valid = resume->password == apache::session_password(request.session) &&
-                       sessions_.move(request.session, kOurs, resume->timeout_ms, world_.clock.now());
-    return answer_later(std::move(done), valid ? state::Code::ok : state::Code::session_expired);
-  }
-  if (std::holds_alternative<state::ReconfigRequest>(request.body)) {
-    const Asker asker{.link = kOurs, .number = 0, .op = OpCode::reconfig};
-    own_.emplace(change_servers(asker, std::move(request)), std::move(done));
-    return settle_soon();
-  }
-  if (std::holds_alternative<state::CheckRequest>(request.body) ||
-      std::holds_alternative<state::CellRequest>(request.body)) {
-    return answer_later(std::move(done), state::Code::unimplemented);
-  }
-  const bool is_multi = std::holds_alternative<state::MultiRequest>(request.body);
-  own_.emplace(decide({.link = kOurs, .number = 0, .op = is_multi ? OpCode::multi : OpCode::error}, request),
-               std::move(done));
-  settle_soon();
-}
-
-// No confirmation is needed: a leader that is cut off resigns after syncLimit, and its followers wait as long before
-// they elect a successor, which restarts every session timer.
-uint64_t Leading::touch(SessionId session, int32_t timeout_ms) {
-  sessions_.touch(session, timeout_ms, world_.clock.now());
-  return 0;
-}
-
-void Leading::sync(replica::Completion done) {
-  if (leader_.last_proposed() <= state_.tree().last_zxid()) return answer_later(std::move(done), state::Code::ok);
-  syncs_.emplace(leader_.last_proposed(), std::move(done));
 }
 
 }  // namespace conclave::ensemble

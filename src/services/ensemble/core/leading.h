@@ -6,11 +6,13 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
 #include "admin/migrate/core/write_tree.h"
 #include "base/alive.h"
+#include "services/ensemble/core/finish/finisher.h"
 #include "services/ensemble/core/own_state.h"
 #include "services/ensemble/core/quorum/leader.h"
 #include "services/ensemble/core/role.h"
@@ -19,7 +21,7 @@
 
 namespace conclave::ensemble {
 
-class Leading final : public Role {
+class Leading final : public Role, private FinisherPorts {
  public:
   // Elected. `config`: the list of servers that is in force.
   Leading(const env::World& world, const MemberSettings& settings, OwnState& state, RoleHost& host, std::string config);
@@ -33,6 +35,7 @@ class Leading final : public Role {
   replica::CatchUps catch_ups() const override {
     return {.by_log = leader_.histories_sent(), .by_snapshot = leader_.trees_sent()};
   }
+  wire::zookeeper::FinishStatus request_finish(wire::zookeeper::FinishAction action) override;
 
  private:
   class Connection;
@@ -82,6 +85,18 @@ class Leading final : public Role {
   void reap();
   void answer_later(replica::Completion done, state::Code code);
 
+  // --- leading_finish.cc
+  Zxid announce(FinishStep step, Duration timeout) override;
+  std::set<int64_t> listed_servers() const override;
+  std::set<int64_t> synced_servers() const override;
+  bool is_drained() const override;
+  void propose_plan() override;
+  void take_report(LinkId link, BytesView report);
+  // The plan is committed. Ends the role when the learners have heard that, or at the deadline.
+  void finish(FinishPlan plan, Instant deadline);
+  // Returns whether the plan is the last transaction in the log.
+  bool is_finishing() const { return finisher_.has_proposed() || has_finished_; }
+
   env::World world_;
   const MemberSettings& settings_;
   OwnState& state_;
@@ -98,6 +113,8 @@ class Leading final : public Role {
   std::map<Zxid, replica::Completion> own_;
   std::multimap<Zxid, replica::Completion> syncs_;
   Sessions sessions_;
+  Finisher finisher_{settings_.self, settings_.finishes_unasked, *this};
+  bool has_finished_ = false;
   Instant reaped_;
   Instant seen_majority_;
   bool over_ = false, settle_asked_ = false, leaving_ = false;

@@ -22,6 +22,8 @@ struct Host final : RoleHost {
   void on_servers(const std::string&) override {}
   void on_next_servers(const std::string&) override {}
   void on_over(const std::string&, Then then) override { over = then; }
+  std::optional<Readiness> on_finish_step(FinishStep) override { return std::nullopt; }
+  void on_finished(FinishPlan) override { ADD_FAILURE(); }
   bool serves = false;
   std::optional<Then> over;
 };

@@ -49,6 +49,21 @@ std::map<int64_t, Addresses> election_addresses(const MemberSettings& settings) 
 
 }  // namespace
 
+ElectionPort::Settings election_port_settings(const MemberSettings& settings) {
+  return {.self = settings.self,
+          .listen = settings.election_listen,
+          .addresses = settings.election_addresses,
+          .servers = election_addresses(settings)};
+}
+
+std::vector<std::string> hosts_of(const MemberSettings& settings) {
+  std::vector<std::string> hosts;
+  for (const ServerLine& server : all_servers(settings)) {
+    for (const auto& peer : server.peers) hosts.push_back(peer.host);
+  }
+  return hosts;
+}
+
 Member::Member(const env::World& world, MemberSettings settings, Disk* disk)
     : world_(world),
       settings_(std::move(settings)),
@@ -60,11 +75,7 @@ Member::Member(const env::World& world, MemberSettings settings, Disk* disk)
                  .voters = settings_.voters(),
                  .config = config_,
                  .leads = settings_.is_voter() && disk != nullptr}),
-      port_(world.executor, world.network,
-            {.self = settings_.self,
-             .listen = settings_.election_listen,
-             .addresses = settings_.election_addresses,
-             .servers = election_addresses(settings_)},
+      port_(world.executor, world.network, election_port_settings(settings_),
             [this](int64_t sender, const Notification& said) { on_notification(sender, said); }) {}
 
 Member::~Member() {
@@ -117,6 +128,7 @@ void Member::stop() {
 
 void Member::look() {
   if (stopping_) return;
+  is_looking_ = true;
   ++elections_;
   tell_leader_known(false);
   const History& history = state_.history;
@@ -131,6 +143,8 @@ void Member::look() {
 
 // A server with a later list of servers has it from a leader: it is in force, and we have missed that.
 void Member::on_notification(int64_t sender, const Notification& said) {
+  if (has_finished_) return;
+  if (auto plan = decode_finish_plan(said.config)) return on_herald(*std::move(plan));
   if (!role_ && !election_.is_paused() && settings_.takes_servers) {
     const auto servers = apache::parse_quorum_config(std::string(said.config));
     if (servers && servers->members.version > settings_.servers.members.version) {
@@ -157,6 +171,7 @@ void Member::elect() {
 
 void Member::begin_role() {
   world_.executor.cancel(std::exchange(timer_, 0));
+  is_looking_ = false;
   const int64_t leader = *election_.leader();
   RoleHost& host = *this;
   log::info("ensemble", leader == settings_.self ? "this server was elected leader" : "found a leader",
@@ -176,14 +191,19 @@ void Member::on_over(const std::string& why, Then then) {
   log::info("ensemble", "looking for a leader", {{"reason", why}});
   election_.pause();
   set_serving(false);
-  catch_ups_ = catch_ups();
-  gone_.push_back(std::move(role_));
-  world_.executor.post(alive_.guard([this] { gone_.clear(); }));
+  drop_role();
+  hooks_.pause(false);
   if (stopping_) return;
   timer_ = world_.executor.schedule(kLookPause, [this, then] {
     timer_ = 0;
     then == Then::look ? look() : load();
   });
+}
+
+void Member::drop_role() {
+  catch_ups_ = catch_ups();
+  gone_.push_back(std::move(role_));
+  world_.executor.post(alive_.guard([this] { gone_.clear(); }));
 }
 
 void Member::on_serving(Epoch epoch, const std::string& config) {
@@ -234,14 +254,6 @@ void Member::know_servers() {
   port_.know(election_addresses(settings_));
 }
 
-std::vector<std::string> Member::hosts() const {
-  std::vector<std::string> hosts;
-  for (const ServerLine& server : all_servers(settings_)) {
-    for (const auto& peer : server.peers) hosts.push_back(peer.host);
-  }
-  return hosts;
-}
-
 void Member::set_serving(bool serving) {
   if (serving_ == serving) return;
   serving_ = serving;
@@ -257,6 +269,57 @@ replica::CatchUps Member::catch_ups() const {
   return {.by_log = catch_ups_.by_log + now.by_log, .by_snapshot = catch_ups_.by_snapshot + now.by_snapshot};
 }
 
+// --- becoming a cell
+
+wire::zookeeper::FinishStatus Member::request_finish(wire::zookeeper::FinishAction action) {
+  return serving_ && role_ ? role_->request_finish(action) : wire::zookeeper::FinishStatus();
+}
+
+std::optional<Readiness> Member::on_finish_step(FinishStep step) {
+  hooks_.pause(step == FinishStep::pause);
+  if (step == FinishStep::resume) return std::nullopt;
+  if (step == FinishStep::check) {
+    readiness_ = {.zxid = {}, .finishes_unasked = settings_.finishes_unasked};
+    if (settings_.check_as_replica) settings_.check_as_replica(state_.tree(), settings_.servers, &readiness_);
+    // The plan has a byte for each session.
+    const size_t sessions_max = std::min(FinishPlan::kSessionsMax, settings_.buffer_bytes_max / 2);
+    if (state_.tree().session_count() > sessions_max) {
+      readiness_.problems.push_back(fmt::format("there are more than {} sessions", sessions_max));
+    }
+  }
+  readiness_.zxid = state_.tree().last_zxid();
+  readiness_.digest = ensemble_digest(state_.tree());
+  return readiness_;
+}
+
+// Clients stay connected, and their requests wait for the cell.
+void Member::on_finished(FinishPlan plan) {
+  log::info("ensemble", "the ensemble has become a cell", {{"last_zxid", fmt::format("{:#x}", plan.zxid.value)}});
+  has_finished_ = true;
+  world_.executor.cancel(std::exchange(timer_, 0));
+  hooks_.pause(true);
+  if (role_) drop_role();
+  const auto tell = [this, plan = std::move(plan)] {
+    if (!stopping_) hooks_.finished(plan);
+  };
+  state_.has_disk() ? state_.when_written(tell) : world_.executor.post(alive_.guard(tell));
+}
+
+// Every voter had all transactions before the plan (C1). Other data is an old copy, or belongs to another ensemble.
+void Member::on_herald(FinishPlan plan) {
+  if (!is_looking_) return;
+  const std::optional<Zxid> last = state_.history.last_zxid;
+  if (!state_.has_disk() || !last || *last == plan.zxid || *last == plan.last_before()) {
+    return on_finished(std::move(plan));
+  }
+  if (std::exchange(has_ignored_herald_, true)) return;
+  log::warning(
+      "ensemble",
+      "another server is a replica of a cell that did not start from this server's data. If this server "
+      "should join that cell, remove its version-2 directories and restart it",
+      {{"last_zxid", fmt::format("{:#x}", last->value)}, {"cell_from", fmt::format("{:#x}", plan.zxid.value)}});
+}
+
 // --- clients
 
 void Member::answer_lost(replica::Completion done) {
@@ -266,7 +329,7 @@ void Member::answer_lost(replica::Completion done) {
 }
 
 void Member::submit(state::Request request, replica::Completion done) {
-  if (!serving_) return answer_lost(std::move(done));
+  if (!serving_ || !role_) return answer_lost(std::move(done));
   if (auto* resume = std::get_if<state::ResumeSessionRequest>(&request.body)) {
     // No transaction changes the time-out of a session: its client is told the first one, and keeps to that.
     if (const auto session = state_.tree().session(request.session)) resume->timeout_ms = session->timeout_ms;
@@ -275,18 +338,21 @@ void Member::submit(state::Request request, replica::Completion done) {
 }
 
 void Member::sync(replica::Completion done) {
-  if (!serving_) return answer_lost(std::move(done));
+  if (!serving_ || !role_) return answer_lost(std::move(done));
   role_->sync(std::move(done));
 }
 
 uint64_t Member::touch(SessionId id) {
   if (!serving_) return 0;
+  if (!role_) return last_batch_ + 1;  // Only the cell can confirm this heartbeat.
   const auto session = state_.tree().session(id);
-  return session ? role_->touch(id, static_cast<int32_t>(session->timeout_ms)) : 0;
+  const uint64_t batch = session ? role_->touch(id, static_cast<int32_t>(session->timeout_ms)) : 0;
+  last_batch_ = std::max(last_batch_, batch);
+  return batch;
 }
 
 void Member::expedite_touches(uint64_t batch) {
-  if (serving_) role_->expedite_touches(batch);
+  if (serving_ && role_) role_->expedite_touches(batch);
 }
 
 void Member::copy_state(std::move_only_function<void(Result<std::unique_ptr<replica::StateCopy>>)> done) {
@@ -318,7 +384,7 @@ replica::Status Member::status() const {
     peer.peer_address = {.host = server.peers.front().host, .port = server.peers.front().port};
     if (server.client) peer.client_address = {.host = server.client->host, .port = server.client->port};
     peer.voter = !server.observer;
-    peer.synced = serving_ && role_->is_followed_by(server.id);
+    peer.synced = serving_ && role_ && role_->is_followed_by(server.id);
     peer.connected = serving_ && (peer.id == id_ || peer.id == status.master || peer.synced);
   }
   std::ranges::sort(status.peers, {}, &replica::PeerStatus::id);

@@ -21,6 +21,10 @@
 
 namespace conclave::ensemble {
 
+ElectionPort::Settings election_port_settings(const MemberSettings& settings);
+// The hosts of all servers, as the lists have them.
+std::vector<std::string> hosts_of(const MemberSettings& settings);
+
 class Member final : public replica::ReplicaPort, private RoleHost {
  public:
   // `disk`: null for an observer that keeps nothing. It and `world` outlive the member.
@@ -29,6 +33,17 @@ class Member final : public replica::ReplicaPort, private RoleHost {
 
   // `failed`: the disk did; this process must end. Error: a port cannot be opened.
   Result<> start(std::function<void(const Error&)> failed);
+  // What the owner does when the ensemble becomes a cell.
+  struct FinishHooks {
+    // While this is true, the owner must not submit requests.
+    std::function<void(bool is_paused)> pause = [](bool) {};
+    // The member has no role any more, and has nothing left to write. Its tree may lack the last transactions.
+    std::function<void(FinishPlan)> finished = [](const FinishPlan&) {};
+  };
+  void on_finish(FinishHooks hooks) { hooks_ = std::move(hooks); }
+  wire::zookeeper::FinishStatus request_finish(wire::zookeeper::FinishAction action);
+  // After `finished`. The member can only be destroyed afterwards.
+  std::unique_ptr<state::Service> take_tree() { return state_.take_tree(); }
   // Leaves. Requests under way are answered with connection_loss.
   void stop();
 
@@ -48,8 +63,7 @@ class Member final : public replica::ReplicaPort, private RoleHost {
   bool serving() const override { return serving_; }
   bool alone() const override { return false; }
   replica::Status status() const override;
-  // The hosts of all servers, as the lists have them.
-  std::vector<std::string> hosts() const;
+  std::vector<std::string> hosts() const { return hosts_of(settings_); }
 
  private:
   void load();
@@ -69,6 +83,10 @@ class Member final : public replica::ReplicaPort, private RoleHost {
   void know_servers();
   void keep(const wire::apache::QuorumConfig& servers, bool in_force) const;
   void on_over(const std::string& why, Then then) override;
+  std::optional<Readiness> on_finish_step(FinishStep step) override;
+  void on_finished(FinishPlan plan) override;
+  void on_herald(FinishPlan plan);
+  void drop_role();
 
   env::World world_;
   MemberSettings settings_;
@@ -80,9 +98,13 @@ class Member final : public replica::ReplicaPort, private RoleHost {
   ElectionPort port_;
   env::TimerId timer_ = 0;  // of the election
   uint64_t elections_ = 0;
+  uint64_t last_batch_ = 0;      // of heartbeats
   replica::CatchUps catch_ups_;  // under former roles
   std::unique_ptr<Role> role_;
   std::vector<std::unique_ptr<Role>> gone_;  // they are what calls
+  FinishHooks hooks_;
+  Readiness readiness_;  // as of the last check
+  bool is_looking_ = false, has_finished_ = false, has_ignored_herald_ = false;
   bool serving_ = false, stopping_ = false;
   Instant serving_since_;
   Alive alive_;

@@ -19,7 +19,7 @@ constexpr size_t kDigestsMax = 1'024;
 }  // namespace
 
 Result<> OwnState::replace(const migrate::ApacheState& by, BytesView config) {
-  const auto made = migrate::make_state(by, self_, tree_, config);
+  const auto made = migrate::make_state(by, self_, *tree_, config);
   if (!made) return std::unexpected(made.error());
   sum_.begin(made->abandoned == 0 ? by.tree.digest() : std::nullopt);
   differs_ = false;
@@ -32,15 +32,15 @@ Result<> OwnState::replace(const migrate::ApacheState& by, BytesView config) {
 Result<OwnState::Done> OwnState::apply(const Record& record) {
   const auto transaction = wire::apache::decode_transaction(*record.transaction);
   if (!transaction) return std::unexpected(transaction.error());
-  auto facts = facts_of(*transaction, tree_, self_);
+  auto facts = facts_of(*transaction, *tree_, self_);
   if (!facts) return std::unexpected(facts.error());
-  sum_.leave(*transaction, tree_);
-  state::Applied applied = tree_.apply(facts->transaction);
+  sum_.leave(*transaction, *tree_);
+  state::Applied applied = tree_->apply(facts->transaction);
   if (applied.skipped) {
     return fail(ErrorKind::corrupt, fmt::format("transactions are missing: zxid 0x{:x} came directly after zxid 0x{:x}",
-                                                record.zxid.value, tree_.last_zxid().value));
+                                                record.zxid.value, tree_->last_zxid().value));
   }
-  sum_.enter(tree_);
+  sum_.enter(*tree_);
   compare(*transaction);
   if (record.zxid.value % kDigestEvery == 0 && sum_.get()) {
     digests_.push_back({.zxid = record.zxid, .digest = *sum_.get()});
@@ -91,6 +91,12 @@ void OwnState::write_gathered() {
                }));
 }
 
+void OwnState::when_written(std::function<void()> done) {
+  disk_->write(std::exchange(gathered_, {}), alive_.guard([this, done = std::move(done)](const Result<>& written) {
+    written ? done() : failed_(written.error());
+  }));
+}
+
 void OwnState::remember(const DiskStep& step) {
   std::visit(Overloaded{[&](const AcceptEpoch& s) { history.accepted = s.epoch; },
                         [&](const EnterEpoch& s) { history.current = s.epoch; },
@@ -104,7 +110,7 @@ void OwnState::remember(const DiskStep& step) {
 }
 
 std::string OwnState::servers() const {
-  const auto config = tree_.get(state::kConfigPath, state::super_identities());
+  const auto config = tree_->get(state::kConfigPath, state::super_identities());
   return config ? std::string(config->data) : std::string();
 }
 
@@ -129,6 +135,10 @@ void OwnState::load(const std::string& config, std::function<void(const std::str
       history.last_zxid = stored->state->last_zxid;
       if (auto replaced = replace(*stored->state, config); !replaced) return failed_(replaced.error());
       history.recent = std::move(stored->recent);
+      if (stored->plan) {
+        history.last_zxid = stored->plan->zxid;
+        history.open.push_back(*std::move(stored->plan));
+      }
       if (stored->state->strayed != Zxid()) {
         log::warning("ensemble",
                      "the data loaded from disk does not match its recorded digest (checksum) and may have diverged; "

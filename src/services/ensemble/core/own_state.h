@@ -23,8 +23,10 @@ class OwnState {
   void on_failure(std::function<void(const Error&)> failed) { failed_ = std::move(failed); }
   void give_up(const Error& error) { failed_(error); }
 
-  const state::Service& tree() const { return tree_; }
-  state::Service& tree() { return tree_; }
+  const state::Service& tree() const { return *tree_; }
+  state::Service& tree() { return *tree_; }
+  // Nothing may be called afterwards.
+  std::unique_ptr<state::Service> take_tree() { return std::move(tree_); }
   std::vector<replica::ReplicaObserver*>& observers() { return observers_; }
 
   // Error: the change does not fit the tree, which is not the leader's any more.
@@ -50,6 +52,8 @@ class OwnState {
   void begin_steps(std::function<void(uint64_t steps)> durable);
   // What comes while others are written goes with the next ones, in one sync.
   void write(std::vector<DiskStep> steps);
+  // Calls `done` in a later turn, when no step is left to write. REQUIRES: has_disk().
+  void when_written(std::function<void()> done);
   // All after this transaction, which was written before.
   void read_tree(Zxid until, std::move_only_function<void(Result<Disk::State>)> done) {
     disk_->read(until, std::move(done));
@@ -66,7 +70,7 @@ class OwnState {
   ReplicaId self_;
   Disk* disk_;
   std::function<void(const Error&)> failed_;
-  state::Service tree_;
+  std::unique_ptr<state::Service> tree_ = std::make_unique<state::Service>();
   TreeSum sum_;
   bool differs_ = false;
   std::deque<replica::StateDigest> digests_;

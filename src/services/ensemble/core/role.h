@@ -12,9 +12,11 @@
 #include "replica/replica_port.h"
 #include "services/ensemble/core/addresses.h"
 #include "services/ensemble/core/election/voters.h"
+#include "services/ensemble/core/finish/plan.h"
 #include "state/service/evaluate/evaluator.h"
 #include "wire/apache/quorum_config.h"
 #include "wire/apache/records.h"
+#include "wire/zookeeper/finish.h"
 #include "wire/zookeeper/release.h"
 
 namespace conclave::ensemble {
@@ -37,6 +39,10 @@ struct MemberSettings {
   size_t buffer_bytes_max = wire::apache::kBufferBytesMax;
   state::EvaluatorSettings evaluation;
   wire::zookeeper::Release release = wire::zookeeper::kDefaultRelease;  // of the other servers
+  Duration reap_every = Duration::seconds(60);                          // znode.container.checkIntervalMs
+  bool finishes_unasked = false;                                        // --finish
+  // Fills in Readiness::cell and Readiness::problems. Blocking.
+  std::function<void(const state::Service&, const wire::apache::QuorumConfig&, Readiness*)> check_as_replica = nullptr;
 
   Voters voters() const {
     Voters voters = Voters::of(servers);
@@ -58,6 +64,10 @@ class RoleHost {
   // Another leader has to be found. The role is destroyed later, and must not call any more.
   enum class Then { look, load };  // `load`: the tree and the history first, from the disk
   virtual void on_over(const std::string& why, Then then) = 0;
+  // The step was applied just now. Returns the report for the leader, if one is due.
+  virtual std::optional<Readiness> on_finish_step(FinishStep step) = 0;
+  // The plan is committed, and everything before it is applied. The role must not call any more.
+  virtual void on_finished(FinishPlan plan) = 0;
 };
 
 class Role {
@@ -72,6 +82,7 @@ class Role {
   // Does this server follow us, with all that we began with?
   virtual bool is_followed_by(int64_t /*server*/) const { return false; }
   virtual replica::CatchUps catch_ups() const { return {}; }
+  virtual wire::zookeeper::FinishStatus request_finish(wire::zookeeper::FinishAction /*action*/) { return {}; }
 };
 
 }  // namespace conclave::ensemble

@@ -38,6 +38,10 @@ class Sessions {
     found->second = {.expires = expiry(timeout_ms, now), .owner = link};
     return true;
   }
+  std::optional<LinkId> owner(SessionId id) const {
+    const auto found = sessions_.find(id);
+    return found == sessions_.end() ? std::nullopt : found->second.owner;
+  }
   void touch(SessionId id, int64_t timeout_ms, Instant now) {
     if (const auto found = sessions_.find(id); found != sessions_.end()) {
       found->second.expires = expiry(timeout_ms, now);

@@ -59,6 +59,14 @@ bool Leader::is_in_step(LinkId id) const {
   return link != links_.end() && link->second.phase >= Phase::in_step;
 }
 
+std::map<LinkId, int64_t> Leader::serving_learners() const {
+  std::map<LinkId, int64_t> servers;
+  for (const auto& [id, link] : links_) {
+    if (link.phase == Phase::serving && link.server != kNobody) servers.emplace(id, link.server);
+  }
+  return servers;
+}
+
 Zxid Leader::acknowledged(LinkId id) const {
   const auto link = links_.find(id);
   const bool tells = link != links_.end() && link->second.phase >= Phase::in_step && !link->second.observer;

@@ -99,6 +99,8 @@ class Leader {
   // Has this server, or who is at this connection, all that we began with?
   bool has_in_step(int64_t server) const;
   bool is_in_step(LinkId id) const;
+  // The servers that have got UPTODATE, by their connections.
+  std::map<LinkId, int64_t> serving_learners() const;
   // The last transaction that it has on disk, as far as it has to tell.
   Zxid acknowledged(LinkId id) const;
   // To learners, each at its beginning: what they lacked (DIFF, TRUNC), or all (SNAP).
