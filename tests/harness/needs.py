@@ -57,8 +57,8 @@ NEEDS = {
     "monitoring": f"{ZOOKEEPER} /usr/share/java/jetty9-server.jar /usr/share/java/jackson-databind.jar",
     **dict.fromkeys(("dns", "registry"), "dig"),
     **dict.fromkeys(("gateway", "proxy", "lock_tls", "lock_members", "python_habits"), GATEWAY),
-    **dict.fromkeys(("differential", "member", "migrate", "ensemble_kill", "finish", "finish_kill", "formats", "subtree",
-                     "mirror", "words", "audit"), ZOOKEEPER),
+    **dict.fromkeys(("differential", "member", "migrate", "ensemble_kill", "finish", "finish_kill", "formats",
+                     "subtree", "mirror", "words", "audit"), ZOOKEEPER),
 }
 ALL_NEED = "kazoo.py openssl"
 

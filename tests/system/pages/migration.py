@@ -1,10 +1,8 @@
 """The page about the way from Apache ZooKeeper, typed on three machines where it runs, and the way back."""
-import re
-
-from harness.manual.cells import expect, start_cell
-from harness.manual.machines import Machine
-from harness.manual.page import Page
-from harness.zk_ensemble import need_sound_leader
+from harness.manual.cells import expect
+from harness.manual.machines import Machine, at_once
+from harness.manual.page import Page, steps
+from harness.zk_ensemble import release
 
 ZOOKEEPER = """[Service]
 User=zookeeper
@@ -22,6 +20,7 @@ server.1=10.0.0.1:2888:3888
 server.2=10.0.0.2:2888:3888
 server.3=10.0.0.3:2888:3888
 """
+UNIT = "/etc/systemd/system/conclave-join.service"
 SRVR = "{ echo srvr | curl --silent --max-time 2 telnet://$(hostname):2181; }"
 
 
@@ -31,54 +30,50 @@ def wait_for_mode(one: Machine, *modes: str) -> None:
     one.type(f"until {SRVR} | grep -qE 'Mode: ({words})'; do sleep 0.2; done")
 
 
-def move(one: Machine, source: str, other: Machine, place: str) -> None:
-    """A directory, with its owners."""
-    packed = one.type(f"tar --create --gzip --directory {source} . | base64 && rm -r {source}")
-    other.write("packed", packed)
-    other.type(f"mkdir -p {place} && base64 -d packed | tar --extract --gzip --directory {place}")
-
-
 def migrate(page: Page, machines: list[Machine]) -> None:
-    need_sound_leader()
+    properties, unit, check_files, switch, check_ensemble, finish, roll_back = (page.take("") for _ in range(7))
     one = machines[0]
+
+    def type_on(block, *chosen):
+        at_once(list(chosen), lambda machine: page.run(block, steps(block.text), machine))
+
+    def wait_for_all():
+        for machine in machines:
+            wait_for_mode(machine, "leader", "follower")
+
+    def add_node(name):
+        one.type(f"conclave shell 10.0.0.1 create /{name} here")
+        nodes.append(name)
+        expect(one.type("conclave shell 10.0.0.1 ls /"), *nodes)
+
+    nodes = []
+    version = ".".join(map(str, release()))
     for machine in machines:
         machine.write("/etc/systemd/system/zookeeper.service", ZOOKEEPER)
         machine.install_zookeeper()
-        machine.write("/etc/zookeeper/conf/zoo.cfg", ZOO_CFG)
+        machine.write("/etc/zookeeper/conf/zoo.cfg",
+                      f"{ZOO_CFG}{properties.text}conclave.clients.zookeeper_release={version}\n")
         machine.type("install -d -o zookeeper -g zookeeper /var/lib/zookeeper")
         machine.type(f"echo {machine.number} >/var/lib/zookeeper/myid && systemctl start zookeeper")
-    for machine in machines:
-        wait_for_mode(machine, "leader", "follower")
-    one.type("conclave shell 10.0.0.1 create /before here")
-    page.type(one)
-    more = page.take("").text
-    page.take("")  # an observer
-    follower = next(machine for machine in machines if "follower" in machine.type(SRVR))
-    follower.write("/etc/systemd/system/conclave-join.service", page.take("").text)
-    follower.write("/etc/zookeeper/conf/zoo.cfg", ZOO_CFG + more)
-    for _ in range(2):  # there, and back
-        page.type(follower)
-        wait_for_mode(follower, "follower")
-    page.type(follower)  # for `reconfig`
-    page.take("sh")  # for a key store of Java's
-    page.take("")  # for servers that log in to each other
-    page.type(*machines)
-    page.type(one)
-    made = page.type(one)
-    for machine in machines:
-        move(one, f"/var/lib/conclave/new/{machine.number}", machine, "/var/lib/conclave/moved")
-    incarnation = re.search(r"incarnation = \S+", made)
-    start_cell(machines, f"[cell]\n{incarnation and incarnation[0]}",
-               '[replica]\ndata_directory = "/var/lib/conclave/moved"')
-    expect(one.type("conclave cat /before"), "here")
-    master = next(machine for machine in machines if "leader" in machine.type(SRVR))
-    page.type(master, instead={"--from /var/lib/conclave": "--from /var/lib/conclave/moved"})
-    for machine in machines:
-        machine.type("systemctl stop conclave")
-    page.type(master)
-    for machine in machines:
-        move(master, f"/var/lib/zookeeper/back/{machine.number}", machine, "/var/lib/zookeeper/moved")
-        machine.write("/etc/zookeeper/conf/zoo.cfg", ZOO_CFG.replace("/var/lib/zookeeper", "/var/lib/zookeeper/moved"))
-        machine.type("systemctl start zookeeper")
-    wait_for_mode(one, "leader", "follower")
-    expect(one.type("conclave shell 10.0.0.1 get /before"), "here")
+        machine.write(UNIT, unit.text.replace("zoo.cfg", "zoo.cfg --finish"))
+    wait_for_all()
+    add_node("before")
+
+    type_on(check_files, *machines)
+    type_on(switch, *machines)
+    type_on(finish, one)
+    add_node("restarted")
+    type_on(roll_back, *machines)
+    wait_for_all()
+    add_node("rolled-back")
+
+    one.type(f"until {check_ensemble.text[2:].strip()} >/dev/null; do sleep 0.2; done")  # The last follower syncs.
+    for machine in sorted(machines, key=lambda machine: "leader" in machine.type(SRVR)):
+        machine.write(UNIT, unit.text)
+        type_on(switch, machine)
+        wait_for_all()
+    type_on(finish, one)
+    at_once(machines, lambda machine: machine.type("systemctl restart conclave-join"))
+    wait_for_all()
+    add_node("finished")
+    expect(one.type("conclave status --servers 10.0.0.1,10.0.0.2,10.0.0.3"), "master")
