@@ -65,13 +65,10 @@ def expect_data(ensemble, before):
     expect(after == before, "the data differs:\n" + "\n".join(differences(before, after)))
 
 
-def expect_zookeeper_fails(ensemble, number):
-    replica = ensemble.replicas[number]
-    ended = subprocess.run(ensemble.zookeeper_command(replica), capture_output=True, text=True, check=False,
-                           timeout=10 * DEADLINE_S)
-    expect(ended.returncode != 0, "ZooKeeper exits with 0 on its outdated files")
-    said = ended.stdout + ended.stderr
-    expect("log.7fffffffffffffff" in said or "No snapshot found" in said, f"it fails for another reason: {said}")
+def expect_zookeeper_fails(ensemble, number, reason):
+    ended = subprocess.run(ensemble.zookeeper_command(ensemble.replicas[number]), capture_output=True, text=True,
+                           check=False, timeout=10 * DEADLINE_S)
+    expect(ended.returncode != 0 and reason in ended.stdout + ended.stderr, f"ZooKeeper ends otherwise: {ended}")
 
 
 def server_by_server():
@@ -102,7 +99,7 @@ def server_by_server():
         ensemble.expect_equal_replicas()
 
         ensemble.kill()
-        expect_zookeeper_fails(ensemble, 1)
+        expect_zookeeper_fails(ensemble, 1, "Snapshot directory has log files")
         first = ensemble.replicas[1]
         said = conclave("migrate", "import", "--zookeeper-data", first.data_dir, "--zookeeper-logs",
                         first.directory / "logs", code=1)
@@ -207,10 +204,10 @@ def standalone():
             ensemble.begin()
             holder.check_session()
             ensemble.kill()
-        expect_zookeeper_fails(ensemble, 1)
+        expect_zookeeper_fails(ensemble, 1, "log.7fffffffffffffff")
         for file in (ensemble.replicas[1].data_dir / "version-2").glob("snapshot.*"):
             file.unlink()
-        expect_zookeeper_fails(ensemble, 1)
+        expect_zookeeper_fails(ensemble, 1, "No snapshot found")
         ensemble.roll_back(1)
         ensemble.begin()
         wait_for(lambda: KazooState.LOST in holder.states and holder.client.connected, DEADLINE_S, "a new session")
@@ -299,6 +296,45 @@ def acl_schemes():
             end(client)
 
 
+def missing_fence():
+    """Without the fence, outdated data must not be served either, and a restored cell must start."""
+    with MixedEnsemble(conclave=(1, 2, 3), settings={"dataLogDir": lambda one: one.directory / "logs"}) as ensemble:
+        ensemble.begin_without_zookeeper()
+        ensemble.finish()
+        writer = Writer(ensemble.hosts())
+        writer.wait()
+        ensemble.stop(1)
+        first = ensemble.replicas[1]
+        logs, aside = first.directory / "logs", first.directory / "aside"
+        logs.rename(aside)  # The volume is not mounted.
+        join = ["migrate", "join", "--zoo-cfg", first.config]
+        expect("already a replica" in conclave(*join, "--check"), "it would start an ensemble")
+        expect_zookeeper_fails(ensemble, 1, "Snapshot directory has log files")
+        shutil.rmtree(logs)
+        aside.rename(logs)
+        for fence in first.directory.glob("*/version-2/log.7fffffffffffffff"):
+            fence.unlink()
+        expect("both ZooKeeper and a cell" in conclave(*join, code=1), "it starts on outdated data")
+        for folder in list(first.directory.glob("*/version-2")):
+            shutil.rmtree(folder)
+        ensemble.start(1)
+        ensemble.wait_for_cell()
+        writer.check()
+        ensemble.stop()
+        expect_zookeeper_fails(ensemble, 1, "log files")
+
+        config = first.config.read_text()
+        first.config.write_text(f"{config}group.1=1:2:3\n")
+        expect("quorum" in ensemble.roll_back(1, code=2), "a minority of the cell could be ZooKeeper's quorum")
+        first.config.write_text(f"{config}quorum.auth.enableSasl=true\n")
+        (first.data_dir / "rollback/version-2").mkdir(parents=True)  # An earlier rollback has left it.
+        expect("converted" in ensemble.roll_back(1), "nothing is converted")
+        for number in (2, 3):
+            ensemble.roll_back(number)
+        epochs = {(one.data_dir / "version-2/acceptedEpoch").read_text() for one in ensemble.replicas.values()}
+        expect(len(epochs) == 1, f"a server would refuse its leader: {epochs}")
+
+
 def lost_disk():
     """A replica that has lost its files must not become a founder again, or start an ensemble."""
     with MixedEnsemble(conclave=(1, 2, 3)) as ensemble:
@@ -315,10 +351,12 @@ def lost_disk():
             expect(ensemble.mode(3) == "observer", "it votes, although it has forgotten its promises")
             writer.wait()
         writer.check()
+        ensemble.stop()
+        ensemble.roll_back(3)
 
 
 CASES = {case.__name__: case for case in (server_by_server, one_restart, tls_and_sasl, standalone, refusals,
-                                          check_reads_the_data, acl_schemes, lost_disk)}
+                                          check_reads_the_data, acl_schemes, missing_fence, lost_disk)}
 
 if __name__ == "__main__":
     sys.exit(run_chosen(CASES, __doc__))

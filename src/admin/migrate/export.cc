@@ -61,8 +61,8 @@ Result<> export_backup(const ApacheExportOptions& options) {
     const auto files = os::Files::open_directory(
         options.servers.size() == 1 ? beside->directory() : fmt::format("{}/{}", beside->directory(), server));
     if (!files) return std::unexpected(files.error());
-    const auto done = migrate::write_apache_files(**files, server, service, Epoch(),
-                                                  ProgressLines(fmt::format("writing server {}", server)));
+    const auto done =
+        migrate::write_apache_files(**files, server, service, ProgressLines(fmt::format("writing server {}", server)));
     if (!done) return std::unexpected(done.error());
     written = *done;
   }

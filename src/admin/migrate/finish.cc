@@ -5,6 +5,7 @@
 #include <deque>
 #include <fmt/format.h>
 #include <memory>
+#include <optional>
 #include <string>
 #include <thread>
 #include <vector>
@@ -37,7 +38,10 @@ class ServerSession {
   Result<FinishStatus> ask(FinishAction action) {
     if (session_ == nullptr) {
       session_ = std::make_unique<MemberSession>(options_);
-      if (const auto opened = session_->open(); !opened) return failure(ErrorKind::unavailable, opened.error().message);
+      if (const auto opened = session_->open(); !opened) {
+        session_.reset();
+        return fail(ErrorKind::unavailable, opened.error().message);
+      }
     }
     auto status = session_->finish_migration(action);
     if (status) return *std::move(status);
@@ -63,10 +67,6 @@ class ServerSession {
   std::unique_ptr<MemberSession> session_;
 };
 
-bool is_replica(const FinishStatus& status) {
-  return status.stage >= FinishStage::new_cell;
-}
-
 class Finishing {
  public:
   explicit Finishing(const MemberOptions& options) : timeout_(options.timeout) {
@@ -78,11 +78,14 @@ class Finishing {
   // Asks every server, which must be all of the ensemble.
   Result<std::vector<FinishStatus>> survey() {
     std::vector<FinishStatus> all;
+    std::optional<Error> error;
     for (ServerSession& server : servers_) {
       auto status = server.ask(FinishAction::status);
-      if (!status) return std::unexpected(status.error());
-      all.push_back(*std::move(status));
+      if (!status && status.error().kind != ErrorKind::unavailable) return std::unexpected(status.error());
+      has_seen_cell_ |= status && status->stage >= FinishStage::new_cell;
+      status ? all.push_back(*std::move(status)) : void(error = status.error());
     }
+    if (error) return std::unexpected(*error);
     for (const int64_t member : all.front().servers) {
       if (std::ranges::find(all, member, &FinishStatus::server) != all.end()) continue;
       return fail(ErrorKind::invalid_argument, fmt::format("server {} is missing from --servers: list all", member));
@@ -101,15 +104,16 @@ class Finishing {
       if (std::chrono::steady_clock::now() < deadline) continue;
       return fail(ErrorKind::unavailable,
                   fmt::format("timed out: {}. {}", all ? "the servers are not done yet" : all.error().message,
-                              has_seen_cell_ ? "The ensemble has become a cell. Run this command again to wait for it"
-                                             : "The ensemble may still become a cell. Run this command again"));
+                              has_seen_cell_ ? "The ensemble has become a cell, but not all of its replicas serve yet"
+                              : action == FinishAction::check
+                                  ? "This command has changed nothing"
+                                  : "The ensemble may still become a cell. Run this command again"));
     }
   }
 
  private:
   // Returns whether the action is complete.
   Result<bool> advance(const std::vector<FinishStatus>& all, FinishAction action, bool* has_asked) {
-    has_seen_cell_ |= std::ranges::any_of(all, is_replica);
     if (has_seen_cell_) {
       return action == FinishAction::check ||
              std::ranges::all_of(all, [](const FinishStatus& one) { return one.stage == FinishStage::cell; });

@@ -20,6 +20,7 @@
 #include "admin/migrate/core/fence.h"
 #include "admin/migrate/core/write_apache.h"
 #include "admin/migrate/export.h"
+#include "admin/migrate/zoo_properties.h"
 #include "base/server_number.h"
 #include "cli/command/output.h"
 #include "os/read_file.h"
@@ -86,7 +87,8 @@ Result<> check_members(const server::Configuration& configuration, const Source&
     if (member.voter) configured.push_back(replica_id_of(member.id));
   }
   std::ranges::sort(configured);
-  if (of_cell == configured || !configuration.self().voter) return {};
+  // A replica that began with an empty disk knows no members until they change for the first time.
+  if (of_cell.empty() || of_cell == configured || !configuration.self().voter) return {};
   std::string names;
   for (const ReplicaId id : of_cell) names += (names.empty() ? "" : ", ") + name_of(id);
   return fail(ErrorKind::invalid_argument,
@@ -107,11 +109,12 @@ Result<> stage(const server::Configuration& configuration, const Source& source,
   fs::remove_all(staging, ignored);
   const auto files = os::Files::open_directory(staging / "unfinished");
   if (!files) return std::unexpected(files.error());
-  const auto written = migrate::write_apache_files(**files, configuration.replica.id, *held->service,
-                                                   held->promised.epoch(), ProgressLines("writing"));
+  const auto written =
+      migrate::write_apache_files(**files, configuration.replica.id, *held->service, ProgressLines("writing"));
   if (!written) return std::unexpected(written.error());
-  if (!migrate::read_fence(source.journal()).value_or(std::nullopt)) {
-    if (auto fenced = migrate::write_fence(source.journal(), {.is_cell = true}); !fenced) return fenced;
+  for (env::Files* directory : {&source.journal(), &source.data()}) {
+    if (migrate::read_fence(*directory).value_or(std::nullopt)) continue;
+    if (auto fenced = migrate::write_fence(*directory, {.is_cell = true}); !fenced) return fenced;
   }
   if (auto moved = move(staging / "unfinished" / apache::kVersionFolder, staging); !moved) return moved;
   print_note("converted {} nodes up to transaction {:#x}\n", written->nodes, held->service->last_zxid().value);
@@ -165,10 +168,11 @@ Result<> roll_back(const server::Configuration& configuration) {
     if (auto staged = stage(configuration, *source, staging); !staged) return staged;
   }
   if (auto placed = put_in_place(replica, staging / apache::kVersionFolder); !placed) return placed;
-  const auto logs = open_existing_directory(replica.journal());
-  const auto fence = logs ? migrate::read_fence(**logs) : std::unexpected(logs.error());
-  if (!fence) return std::unexpected(fence.error());
-  if (auto removed = *fence ? migrate::remove_fence(**logs) : Result<>(); !removed) return removed;
+  for (const std::string& directory : {replica.journal(), replica.data_directory}) {
+    const auto files = open_existing_directory(directory);
+    if (auto removed = files ? migrate::remove_fence(**files) : std::unexpected(files.error()); !removed)
+      return removed;
+  }
   std::error_code error;
   if (fs::remove_all(staging, error); error) return fail(ErrorKind::io, staging.string() + ": " + error.message());
   if (auto synced = sync(replica.data_directory); !synced) return synced;
@@ -182,10 +186,21 @@ Result<> roll_back(const server::Configuration& configuration) {
 int run_rollback(const std::string& zoo_cfg) {
   settings::Problems problems;
   const server::Configuration configuration = server::load_zoo_cfg(zoo_cfg, os::read_whole_file, &problems);
+  bool is_valid = true;
   for (const settings::Problem& problem : problems.sorted()) {
-    if (problem.severity == settings::Problem::Severity::error) print_error("{}\n", to_string(problem));
+    if (problem.severity != settings::Problem::Severity::error || problem.is_only_for_cells) continue;
+    print_error("{}\n", to_string(problem));
+    is_valid = false;
   }
-  if (problems.has_errors()) return kExitUsage;
+  if (!is_valid) return kExitUsage;
+  for (const settings::Property& property : zoo_properties(zoo_cfg)) {
+    const std::string_view key = settings::without_prefix(property.key);
+    if (!key.starts_with("group.") && key != "oraclePath") continue;
+    return refuse(
+        fmt::format("{}: ZooKeeper could have a quorum while the cell still has a majority. Remove the "
+                    "group, weight and oraclePath lines until all servers run ZooKeeper again",
+                    property.key));
+  }
   for (const settings::MemberSetting& member : configuration.cell.members) note_number(member.id);
   server::become_owner(configuration.replica.data_directory);  // ZooKeeper must be able to write to the new files.
   return exit_status(roll_back(configuration));

@@ -12,7 +12,8 @@ namespace fs = std::filesystem;
 
 bool has_entries(const fs::path& directory) {
   std::error_code error;
-  return fs::directory_iterator(directory, error) != fs::directory_iterator() && !error;
+  if (!fs::exists(directory, error)) return false;
+  return fs::directory_iterator(directory, error) != fs::directory_iterator() || error == std::errc::permission_denied;
 }
 
 // Logs and snapshots are all that ZooKeeper needs to go on from. A folder that it keeps to itself counts as well.
@@ -33,9 +34,16 @@ bool has_cell_data(const ReplicaSettings& replica) {
          has_entries(fs::path(replica.data_directory) / "snapshots");
 }
 
+bool has_zookeeper_data(const ReplicaSettings& replica) {
+  return holds_zookeeper_data(fs::path(replica.data_directory) / "version-2") ||
+         holds_zookeeper_data(fs::path(replica.journal()) / "version-2");
+}
+
 std::string interrupted_rollback(const ReplicaSettings& replica) {
   std::error_code error;
-  if (!fs::exists(fs::path(replica.data_directory) / kRollbackFolder / "version-2", error)) return {};
+  const fs::path staged = fs::path(replica.data_directory) / kRollbackFolder / "version-2";
+  // The cell's data moves away before the staged files do, so an empty folder beside it is from an earlier rollback.
+  if (!fs::exists(staged, error) || (!has_entries(staged) && has_cell_data(replica))) return {};
   return replica.data_directory + ": a rollback to ZooKeeper was interrupted: run conclave migrate rollback again";
 }
 

@@ -15,6 +15,7 @@ void check_zookeeper_data(const ReplicaSettings& replica, bool zoo_names, settin
 
 // Returns whether the directories hold a journal or snapshots.
 bool has_cell_data(const ReplicaSettings& replica);
+bool has_zookeeper_data(const ReplicaSettings& replica);
 
 // `conclave migrate rollback` has this folder in the data directory from the moment when it has replaced the replica's
 // data until it is done.

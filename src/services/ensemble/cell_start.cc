@@ -63,10 +63,11 @@ Result<> make_journal(const server::Configuration& configuration, const env::Wor
   return world.journal_files.sync_directory("");
 }
 
-// The fence says `cell` before the replica takes part in anything, and only when its journal exists.
+// The fence exists before the journal does. It says `cell` after that, and before the replica takes part in anything.
 Result<server::Inheritance> prepare(const server::Configuration& configuration, const env::World& world,
                                     CellStart* start) {
   if (auto locked = world.files.lock(); !locked) return std::unexpected(locked.error());
+  if (auto fenced = write_fence(world.journal_files, start->fence); !fenced) return std::unexpected(fenced.error());
   server::Inheritance inheritance;
   const auto plan = ensemble::decode_finish_plan(start->fence.transaction);
   if (plan && needs_first_state(configuration.replica, world, *plan, start->fence.is_cell)) {
@@ -87,8 +88,10 @@ Result<server::Inheritance> prepare(const server::Configuration& configuration, 
   }
   start->clients.server.reset();
   start->tree.reset();
-  if (std::exchange(start->fence.is_cell, true)) return inheritance;
-  if (auto fenced = write_fence(world.journal_files, start->fence); !fenced) return std::unexpected(fenced.error());
+  start->fence.is_cell = true;
+  for (env::Files* files : {&world.journal_files, &world.files}) {
+    if (auto fenced = write_fence(*files, start->fence); !fenced) return std::unexpected(fenced.error());
+  }
   return inheritance;
 }
 
@@ -118,13 +121,26 @@ class ListeningHerald {
 
 }  // namespace
 
-Result<std::optional<migrate::Fence>> read_fence_of(const server::ReplicaSettings& replica) {
-  if (std::error_code ignored; !std::filesystem::is_directory(replica.journal(), ignored)) return std::nullopt;
-  const auto logs = open_existing_directory(replica.journal());
-  if (!logs) return std::unexpected(logs.error());
-  auto fence = migrate::read_fence(**logs);
-  if (!fence) return fail(fence.error().kind, replica.journal() + ": " + fence.error().message);
-  return fence;
+Result<std::optional<migrate::Fence>> fence_of_replica(const server::Configuration& configuration) {
+  const server::ReplicaSettings& replica = configuration.replica;
+  for (const std::string& directory : {replica.journal(), replica.data_directory}) {
+    if (std::error_code ignored; !std::filesystem::is_directory(directory, ignored)) continue;
+    const auto files = open_existing_directory(directory);
+    if (!files) return std::unexpected(files.error());
+    auto fence = migrate::read_fence(**files);
+    if (!fence) return fail(fence.error().kind, directory + ": " + fence.error().message);
+    if (*fence) return (*fence)->is_cell || configuration.cell.members.size() < 2 ? *std::move(fence) : std::nullopt;
+  }
+  const bool has_cell_data = server::has_cell_data(replica);
+  if (!server::has_zookeeper_data(replica)) {  // After a restore, for example, there is no fence.
+    const bool is_replica = has_cell_data || !configuration.cell.incarnation.empty();
+    return is_replica ? std::optional(migrate::Fence{.is_cell = true}) : std::nullopt;
+  }
+  if (!has_cell_data) return std::nullopt;
+  return fail(ErrorKind::invalid_argument,
+              replica.data_directory +
+                  " has the data of both ZooKeeper and a cell, and one of them is outdated. If the ensemble has become "
+                  "a cell, move the folders version-2 away, and otherwise the folders journal and snapshots");
 }
 
 Result<migrate::ApacheState> read_zookeeper_files(const server::ReplicaSettings& replica, std::optional<Zxid> until) {

@@ -14,8 +14,9 @@
 
 namespace conclave::cli {
 
-// Neither function creates or changes anything. Their errors name the directory.
-Result<std::optional<migrate::Fence>> read_fence_of(const server::ReplicaSettings& replica);
+// Returns nothing if the server is still a member of an ensemble, and otherwise the fence that it has or should have.
+// It is an error if the directories do not show which. Neither function changes anything.
+Result<std::optional<migrate::Fence>> fence_of_replica(const server::Configuration& configuration);
 Result<migrate::ApacheState> read_zookeeper_files(const server::ReplicaSettings& replica, std::optional<Zxid> until);
 
 struct CellStart {

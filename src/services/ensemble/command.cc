@@ -22,22 +22,20 @@ struct JoinArguments {
   process::Options process;
 };
 
-bool is_replica(const server::Configuration& configuration) {
-  const auto fence = read_fence_of(configuration.replica).value_or(std::nullopt);
-  return fence && (fence->is_cell || configuration.cell.members.size() < 2);
-}
-
 int join(JoinArguments arguments) {
   const std::string& file = arguments.zoo_cfg;
   settings::Problems problems;
   JoinConfiguration configuration{
       .file = file, .server = server::load_zoo_cfg(file, os::read_whole_file, &problems), .member = {}, .logins = {}};
-  const bool has_finished = is_replica(configuration.server);
+  const auto fence = fence_of_replica(configuration.server);
+  const bool has_finished = fence && fence->has_value();
   if (!has_finished) configuration = read_join_configuration(file, arguments.finish, &(problems = {}));
   std::string checked = "already a replica of a cell";
   if (arguments.check && !problems.has_errors()) {
     server::become_owner(configuration.server.replica.data_directory);
-    if (has_finished) {
+    if (!fence) {
+      problems.error({file, 0}, fence.error().message);
+    } else if (has_finished) {
       server::check_files(configuration.server, file, std::time(nullptr), &problems);
     } else {
       checked = check_before_join(configuration, arguments.finish, &problems);

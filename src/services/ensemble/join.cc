@@ -5,7 +5,6 @@
 #include <fmt/ranges.h>
 #include <optional>
 #include <signal.h>
-#include <sys/stat.h>
 #include <unistd.h>
 #include <utility>
 
@@ -35,12 +34,11 @@ namespace {
 
 // ZooKeeper has to read these files again on the way back.
 void warn_if_root_writes_for_another(const std::string& directory) {
-  struct stat status{};
-  if (::geteuid() != 0 || ::stat(directory.c_str(), &status) != 0 || status.st_uid == 0) return;
+  if (!is_root_for_another(directory)) return;
   log::warning("server",
                "running as root: the owner of the data directory will not be able to read new files. Run the server as "
                "that user",
-               {{"directory", directory}, {"owner", status.st_uid}});
+               {{"directory", directory}});
 }
 
 // After the switch to a cell, it keeps what the inherited connections use: their certificates and users.
@@ -184,7 +182,6 @@ Result<CellStart> finish_standalone(const JoinConfiguration& configuration, cons
   const migrate::Fence fence{.transaction =
                                  encode(ensemble::make_finish_plan(*tree, alone, world.clock.wall_ms(), world.entropy,
                                                                    [&c](SessionId) { return c.replica.id; }))};
-  if (auto fenced = write_fence(world.journal_files, fence); !fenced) return std::unexpected(fenced.error());
   return CellStart{.fence = fence, .tree = std::move(tree)};
 }
 
@@ -199,9 +196,9 @@ server::ServerExit run_join(JoinConfiguration configuration, process::Process& p
     manager.status("cannot start: " + error.message);
     return server::ServerExit::cannot_start;
   };
-  const auto fence = read_fence_of(c.replica);
+  const auto fence = fence_of_replica(c);
   if (!fence) return cannot_start(fence.error());
-  const bool is_replica = *fence && ((*fence)->is_cell || configuration.is_standalone());
+  const bool is_replica = fence->has_value();
   wire::zookeeper::Release& release = c.clients.options.release;
   if (c.clients.zookeeper_release.empty()) {
     release = is_replica ? stored_release(c).value_or(release)

@@ -1,29 +1,12 @@
 #include "services/ensemble/zoo_cfg.h"
 
-#include <algorithm>
-#include <vector>
-
+#include "admin/migrate/zoo_properties.h"
 #include "os/read_file.h"
 #include "services/ensemble/ensemble_file.h"
 #include "services/ensemble/servers_file.h"
 #include "settings/load.h"
 
 namespace conclave::cli {
-namespace {
-
-// Of the file and of its dynamicConfigFile. Both have been read once without errors.
-std::vector<settings::Property> properties_of(const std::string& path) {
-  std::vector<settings::Property> properties =
-      settings::parse_properties(settings::read_text(os::read_whole_file, path).value_or(""));
-  const auto dynamic = std::ranges::find(properties, "dynamicConfigFile", &settings::Property::key);
-  if (dynamic == properties.end()) return properties;
-  const auto servers =
-      settings::parse_properties(settings::read_text(os::read_whole_file, dynamic->value).value_or(""));
-  properties.insert(properties.end(), servers.begin(), servers.end());
-  return properties;
-}
-
-}  // namespace
 
 JoinConfiguration read_join_configuration(const std::string& file, bool finishes, settings::Problems* problems) {
   settings::Problems found;
@@ -38,7 +21,7 @@ JoinConfiguration read_join_configuration(const std::string& file, bool finishes
                     "or migrate a standalone server with --finish");
   }
   if (problems->has_errors() || read.is_standalone()) return read;
-  const auto properties = properties_of(file);
+  const auto properties = zoo_properties(file);
   read.member = member_settings(read.server, properties, file, finishes, problems);
   read.member.keep_servers = ServersFile(file, read.member.self);
   read.logins = read_server_logins(read.server.login.users, properties, file, problems);

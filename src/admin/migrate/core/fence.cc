@@ -29,6 +29,7 @@ std::string fence_path() {
 }  // namespace
 
 Result<> write_fence(env::Files& logs, const Fence& fence) {
+  if (read_fence(logs).value_or(std::nullopt) == fence) return {};
   const std::string text =
       fmt::format("This file keeps Apache ZooKeeper from starting. Do not delete it.\n{}\nstate={}\n{}{}\n",
                   fence.is_cell ? kOfCell : kOfEnsemble, fence.is_cell ? "cell" : "proposed", kTransactionKey,
@@ -62,6 +63,8 @@ Result<std::optional<Fence>> read_fence(env::Files& logs) {
 }
 
 Result<> remove_fence(env::Files& logs) {
+  const auto there = logs.exists(fence_path());
+  if (!there || !*there) return there ? Result<>() : std::unexpected(there.error());
   if (auto removed = logs.remove(fence_path()); !removed) return removed;
   return logs.sync_directory(kVersionFolder);
 }

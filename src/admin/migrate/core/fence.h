@@ -17,11 +17,12 @@ struct Fence {
   friend bool operator==(const Fence&, const Fence&) = default;
 };
 
-// `logs` is the dataLogDir. The file is replaced atomically, and is durable on return.
+// `logs` is the dataLogDir. A replica also has a fence in a separate dataDir, where ZooKeeper tolerates no log. The
+// file is replaced atomically, and is durable on return. Nothing is written if it is there already.
 Result<> write_fence(env::Files& logs, const Fence& fence);
 // Nothing: there is none. Errors: corrupt, io.
 Result<std::optional<Fence>> read_fence(env::Files& logs);
-// Durable on return. REQUIRES: it exists.
+// Durable on return. It is no error if there is none.
 Result<> remove_fence(env::Files& logs);
 
 }  // namespace conclave::migrate

@@ -313,7 +313,7 @@ TEST_F(MigrateTest, CellGoesBack) {
   state::Service service;
   ASSERT_TRUE(make_state(*read(), ReplicaId(1), service));
   env::World other = world.host(ReplicaId(2)).env();
-  const auto written = write_apache_files(other.files, 3, service, Epoch(3));
+  const auto written = write_apache_files(other.files, 3, service);
   ASSERT_TRUE(written) << written.error().message;
   EXPECT_EQ(written->nodes, service.node_count());
   world.host(ReplicaId(2)).crash(sim::Crash::power_cut);
@@ -328,11 +328,7 @@ TEST_F(MigrateTest, CellGoesBack) {
   };
   EXPECT_EQ(text("myid"), "3\n");
   EXPECT_EQ(text("version-2/currentEpoch"), "4194305");
-  EXPECT_EQ(text("version-2/acceptedEpoch"), "4194307");
-  EXPECT_EQ(write_apache_files(world.host(ReplicaId(3)).env().files, 3, service, Epoch(INT32_MAX - kEpochsAhead))
-                .error()
-                .kind,
-            ErrorKind::limit);
+  EXPECT_EQ(text("version-2/acceptedEpoch"), "8388608") << "the same for a replica that stopped some epochs later";
 }
 
 // A tree of these nodes.

@@ -1,6 +1,5 @@
 #include "admin/migrate/core/write_apache.h"
 
-#include <algorithm>
 #include <fmt/format.h>
 #include <string>
 #include <utility>
@@ -37,9 +36,11 @@ Result<WrittenState> write_snapshot(env::Files& files, const std::string& name, 
 
 }  // namespace
 
-Result<WrittenState> write_apache_files(env::Files& files, int64_t server, state::Service& service, Epoch promised,
+Result<WrittenState> write_apache_files(env::Files& files, int64_t server, state::Service& service,
                                         const std::function<void(uint64_t done, uint64_t total)>& progress) {
-  const uint64_t accepted = uint64_t{std::max(promised, service.last_zxid().epoch()).value} + kEpochsAhead;
+  // It is rounded, so that replicas which stopped in different epochs agree. A server with a higher one than its leader
+  // would refuse to follow.
+  const uint64_t accepted = (uint64_t{service.last_zxid().epoch().value} / kEpochsAhead + 2) * kEpochsAhead;
   if (accepted >= INT32_MAX) return fail(ErrorKind::limit, "the cell's epoch is too high for ZooKeeper to continue");
   state::ForeignState state;
   if (auto copied = state.copy_from(service); !copied) return std::unexpected(copied.error());

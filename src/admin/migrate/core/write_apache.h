@@ -16,9 +16,9 @@ namespace conclave::migrate {
 // after this state. So the files are ahead by more epochs than those can have used.
 inline constexpr uint32_t kEpochsAhead = 1 << 22;
 
-// Into an empty directory; `server`: its number; `promised`: the highest epoch that the replica knew of; `progress`
-// hears of nodes. Durable on return. Errors: limit, when no epochs are left; io.
-Result<WrittenState> write_apache_files(env::Files& files, int64_t server, state::Service& service, Epoch promised,
+// Into an empty directory; `server`: its number; `progress` hears of nodes. Durable on return. Errors: limit, when no
+// epochs are left; io.
+Result<WrittenState> write_apache_files(env::Files& files, int64_t server, state::Service& service,
                                         const std::function<void(uint64_t done, uint64_t total)>& progress = {});
 
 }  // namespace conclave::migrate

@@ -3,17 +3,19 @@
 #pragma once
 
 #include <cstdint>
-#include <utility>
+#include <string>
 
 #include "services/ensemble/core/election/port.h"
+#include "services/ensemble/core/finish/plan.h"
 
 namespace conclave::ensemble {
 
 class Herald {
  public:
   // `plan` is encoded.
-  Herald(env::Executor& executor, env::Network& network, const ElectionPort::Settings& settings, Bytes plan)
-      : plan_(std::move(plan)),
+  Herald(env::Executor& executor, env::Network& network, const ElectionPort::Settings& settings, BytesView plan)
+      : self_(settings.self),
+        plan_(plan_as_vote(plan)),
         port_(executor, network, settings, [this, servers = settings.servers](int64_t sender, const auto& said) {
           if (said.state == wire::apache::ServerState::looking && servers.contains(sender)) answer(sender);
         }) {}
@@ -23,11 +25,11 @@ class Herald {
  private:
   // ZooKeeper ignores the votes of observers.
   void answer(int64_t server) {
-    port_.send(server,
-               {.state = wire::apache::ServerState::observing, .leader = wire::apache::kNobody, .config = plan_});
+    port_.send(server, {.state = wire::apache::ServerState::observing, .leader = self_, .config = plan_});
   }
 
-  const Bytes plan_;
+  const int64_t self_;
+  const std::string plan_;
   ElectionPort port_;
 };
 

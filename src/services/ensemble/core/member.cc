@@ -144,7 +144,7 @@ void Member::look() {
 // A server with a later list of servers has it from a leader: it is in force, and we have missed that.
 void Member::on_notification(int64_t sender, const Notification& said) {
   if (has_finished_) return;
-  if (auto plan = decode_finish_plan(said.config)) return on_herald(*std::move(plan));
+  if (auto plan = plan_in_vote(said.config)) return on_herald(*std::move(plan));
   if (!role_ && !election_.is_paused() && settings_.takes_servers) {
     const auto servers = apache::parse_quorum_config(std::string(said.config));
     if (servers && servers->members.version > settings_.servers.members.version) {

@@ -4,6 +4,7 @@
 
 #include "base/checksum.h"
 #include "base/codec/codec.h"
+#include "base/codec/text.h"
 #include "state/txn/transaction.h"
 #include "wire/apache/transaction.h"
 
@@ -87,6 +88,15 @@ std::optional<FinishPlan> decode_finish_plan(BytesView transaction) {
   const bool is_known = plan.format >= DataFormat::v1 && plan.format <= kNewestDataFormat;
   const bool is_valid = is_whole && has_voter && is_known && plan.secret.size() == state::kCellSecretBytes;
   return is_valid ? std::optional(plan) : std::nullopt;
+}
+
+std::string plan_as_vote(BytesView transaction) {
+  return "#" + to_hex(transaction);
+}
+
+std::optional<FinishPlan> plan_in_vote(std::string_view config) {
+  const auto transaction = config.starts_with('#') ? parse_hex_bytes(config.substr(1)) : std::nullopt;
+  return transaction ? decode_finish_plan(*transaction) : std::nullopt;
 }
 
 }  // namespace conclave::ensemble

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "base/bytes.h"
@@ -39,7 +40,7 @@ uint64_t ensemble_digest(const state::Service& tree);
 // The last transaction of the ensemble. With the state before it, it determines the first state of the cell.
 struct FinishPlan {
   // The plan has to fit into a message of the election port.
-  static constexpr size_t kSessionsMax = 400'000;
+  static constexpr size_t kSessionsMax = 200'000;
   struct Founder {
     int64_t server = 0;
     uint64_t disk = 0;  // 0: an observer
@@ -61,5 +62,8 @@ struct FinishPlan {
 Bytes encode(const FinishPlan& plan);
 // Nothing: the bytes are another transaction, or no transaction.
 std::optional<FinishPlan> decode_finish_plan(BytesView transaction);
+// The plan in the place of the list of servers in a vote. To ZooKeeper, it is a comment in an empty list.
+std::string plan_as_vote(BytesView transaction);
+std::optional<FinishPlan> plan_in_vote(std::string_view config);
 
 }  // namespace conclave::ensemble
