@@ -160,7 +160,8 @@ def lost_root_password() -> None:
 
 def names_forge_no_lines() -> None:
     hostile = "x\x1b[2J\nFORGED"
-    with KeysCell(1) as cell:
+    provider = {"authProvider.1": "org.apache.zookeeper.server.auth.SASLAuthenticationProvider"}
+    with KeysCell(1, settings=provider) as cell:
         cell.start()
         cell.api().put(hostile.encode())
         cell.api().call("auth/role/add", name=hostile)
