@@ -327,7 +327,7 @@ def missing_fence():
         first.config.write_text(f"{config}group.1=1:2:3\n")
         expect("quorum" in ensemble.roll_back(1, code=2), "a minority of the cell could be ZooKeeper's quorum")
         first.config.write_text(f"{config}quorum.auth.enableSasl=true\n")
-        (first.data_dir / "rollback/version-2").mkdir(parents=True)  # An earlier rollback has left it.
+        (first.data_dir / "conclave-rollback.tmp/version-2").mkdir(parents=True)  # An earlier one has left it.
         expect("converted" in ensemble.roll_back(1), "nothing is converted")
         for number in (2, 3):
             ensemble.roll_back(number)

@@ -2,10 +2,10 @@
 // write is then in the files of a majority, and ZooKeeper's election chooses the newest data.
 //
 // Steps, of which the second is the commitment. After it, no replica starts here and the command can be repeated:
-//   1. ZooKeeper's new files are written to rollback/unfinished, and the fence is set.
-//   2. Their folder version-2 moves to rollback/.
+//   1. ZooKeeper's new files are written to STAGING/unfinished, and the fence is set.
+//   2. Their folder version-2 moves to STAGING, which is server::kRollbackFolder.
 //   3. The cell's files and ZooKeeper's outdated ones move to before-rollback-ZXID/, and the new ones take their place.
-//   4. The fence and rollback/ are removed.
+//   4. The fence and STAGING are removed.
 #include "admin/migrate/rollback.h"
 
 #include <algorithm>

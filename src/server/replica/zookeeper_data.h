@@ -19,7 +19,7 @@ bool has_zookeeper_data(const ReplicaSettings& replica);
 
 // `conclave migrate rollback` has this folder in the data directory from the moment when it has replaced the replica's
 // data until it is done.
-inline constexpr const char* kRollbackFolder = "rollback";
+inline constexpr const char* kRollbackFolder = "conclave-rollback.tmp";
 // Returns what to do if that folder exists, or an empty string.
 std::string interrupted_rollback(const ReplicaSettings& replica);
 
