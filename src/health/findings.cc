@@ -242,7 +242,9 @@ class Checks {
   }
 
   void check_backups() {
-    const auto could_back_up = [](const ReplicaReport& one) { return one.serves() && reports_configuration(one); };
+    const auto could_back_up = [](const ReplicaReport& one) {
+      return one.serves() && reports_configuration(one) && !one.status.services.runs_as_etcd;
+    };
     if (std::ranges::none_of(cell_.replicas, could_back_up)) return;
     const admin::Backups* const newest = cell_.newest_backups();
     if (newest == nullptr) {

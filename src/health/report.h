@@ -34,6 +34,7 @@ struct ReplicaReport {
     int64_t max_ms = 0;
   };
   std::optional<ClockOffset> clock = {};
+  bool is_relayed = false;  // Another replica has passed it on, and `address` is its peer address.
 
   void compare_clocks(int64_t asked_ms, int64_t answered_ms) {
     constexpr int64_t kPlausibleMs = int64_t{1} << 60;

@@ -66,6 +66,7 @@ struct PeerStatus {
   bool is_behind = false;  // master only: it has not synced what was committed seconds ago
   std::optional<wire::peer::Vitals> vitals = {};
   env::LinkTrouble trouble = {};
+  bool has_joined = true;  // false: it was added, but has never connected
 };
 
 struct DiskStatus {

@@ -118,6 +118,7 @@ PeerStatus Replica::status_of(const consensus::Member& member, const consensus::
   // A replica with another disk than the listed one follows the log, but cannot vote.
   const consensus::DiskId disk = roster_.met().disk_of(member.id);
   peer.has_lost_disk = disk != consensus::DiskId() && member.disk != consensus::DiskId() && disk != member.disk;
+  peer.has_joined = member.voter || member.disk != consensus::DiskId();
   const auto known = std::ranges::find(engine.peers, member.id, &consensus::EngineStatus::Peer::id);
   if (known == engine.peers.end()) return peer;
   peer.match = known->match;

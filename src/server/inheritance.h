@@ -1,6 +1,9 @@
-// What a replica takes over from the member of a ZooKeeper ensemble that ran in this process before it. It is empty at
-// an ordinary start.
+// What a replica takes over from the program that ran in this process before it: a member of a ZooKeeper ensemble, or
+// the start on etcd's data directory. It is empty at an ordinary start.
 #pragma once
+
+#include <functional>
+#include <memory>
 
 #include "replica/log/recovery.h"
 #include "server/clients/part.h"
@@ -10,6 +13,8 @@ namespace conclave::server {
 struct Inheritance {
   replica::FirstState state;
   InheritedClients clients;
+  // Makes one more part, which starts last.
+  std::function<std::unique_ptr<Part>(ReplicaPart&)> more = nullptr;
 };
 
 }  // namespace conclave::server

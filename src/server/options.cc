@@ -6,6 +6,8 @@
 
 #include "base/server_number.h"
 #include "base/version/version.h"
+#include "env/address.h"
+#include "frontend/etcd/core/members.h"
 #include "os/network/socket.h"
 #include "os/open_files.h"
 #include "os/peers/peer_wire.h"
@@ -86,7 +88,7 @@ os::WorldOptions world_options(const Configuration& configuration) {
   peers.engine_title = consensus::title_of;
   const size_t in_flight = configuration.replica.options.consensus.bytes_in_flight_max;
   peers.queue_bytes_max = configuration.memory.share(8, 2 * in_flight, peers.queue_bytes_max);
-  peers.listen = self.peer_addresses.front();
+  peers.listen = env::parse_address(configuration.replica.peer_listen_address).value_or(self.peer_addresses.front());
   if (configuration.replica.listen_on_all_addresses) peers.listen.host.clear();
   options.peers = std::move(peers);
   return options;
@@ -102,6 +104,9 @@ replica::MemberAddresses addresses_of(const Configuration& configuration) {
   replica::MemberAddresses addresses;
   for (const settings::MemberSetting& member : configuration.cell.members)
     addresses[replica_id_of(member.id)] = address_of(member);
+  for (const auto& [replica, id] : configuration.etcd.member_ids) {
+    addresses.at(replica).front_ends[frontend::etcd::kEtcdMember] = frontend::etcd::member_label(id);
+  }
   return addresses;
 }
 

@@ -1,11 +1,13 @@
 #include "server/parts.h"
 
 #include <algorithm>
+#include <filesystem>
 #include <iterator>
 #include <string>
 #include <unistd.h>
 
 #include "base/log.h"
+#include "base/printing/printable.h"
 #include "base/version/version.h"
 #include "health/readiness.h"
 #include "os/open_files.h"
@@ -13,6 +15,7 @@
 #include "replica/vitals/report.h"
 #include "server/audit/part.h"
 #include "server/backup/part.h"
+#include "server/clients/local_credentials.h"
 #include "server/clients/part.h"
 #include "server/etcd/part.h"
 #include "server/http/part.h"
@@ -70,11 +73,23 @@ PageHead page_head(const Configuration& c) {
           .self = std::to_string(c.replica.id)};
 }
 
+bool has_local_credentials(const Configuration& c) {
+  return c.clients.local_administration && c.clients.options.super_digest.empty();
+}
+
 // For `conclave doctor`.
 std::vector<std::pair<std::string, std::string>> configured_facts(const Configuration& c) {
   auto facts = changed_shared_settings(c);
   for (auto& [name, value] : facts) name.insert(0, "setting.");
   if (!c.replica.zone.empty()) facts.emplace_back("zone", c.replica.zone);
+  if (c.clients.local_administration) facts.emplace_back(wire::admin::kRelaysFact, "1");
+  if (has_local_credentials(c)) {
+    std::error_code ignored;
+    facts.emplace_back(
+        wire::admin::kCredentialsFact,
+        printable(
+            (std::filesystem::absolute(c.replica.data_directory, ignored) / wire::admin::kCredentialsFile).string()));
+  }
   return facts;
 }
 
@@ -174,7 +189,14 @@ Parts::Parts(const Configuration& c, os::World& world, ServiceManager& manager, 
     return facts;
   };
   client_settings.status = [status] { return encode(status()); };
-  if (lacks_snapshot) {
+  if (c.clients.local_administration) {
+    client_settings.peer_reports = [this] { return cell_->peer_reports().relay(); };
+    client_settings.hand_over = [this](ReplicaId to) { return cell_->peer_reports().hand_over(to); };
+  }
+  if (has_local_credentials(c)) {
+    client_settings.super_digest = add<LocalCredentialsPart>(world.env(), c.clients.port).super_digest();
+  }
+  if (lacks_snapshot && !inheritance.more) {
     client_settings.finish_migration = [&replica](wire::zookeeper::FinishAction) {
       using enum wire::zookeeper::FinishStage;
       return wire::zookeeper::FinishStatus{.stage = replica.replica().status().snapshot == Index() ? new_cell : cell};
@@ -202,7 +224,7 @@ Parts::Parts(const Configuration& c, os::World& world, ServiceManager& manager, 
     taken->parts = figures();
     taken->status = status();
   };
-  add<CellPart>(c.cell, world, replica, complete, clients, past, page);
+  cell_ = &add<CellPart>(c.cell, world, replica, complete, clients, past, page);
   const auto complete_with_tenants = [complete, &tenants_part](Figures* taken) {
     complete(taken);
     taken->tenant_metrics = tenants_part.metrics_text();
@@ -218,6 +240,7 @@ Parts::Parts(const Configuration& c, os::World& world, ServiceManager& manager, 
       c.etcd, c.replica.data_directory, quota, [&http] { return http.metrics(); }, why_not_ready, tenants, world,
       replica, audit, tls);
   page.show_keys_of([&etcd] { return etcd.server(); });
+  if (inheritance.more) parts_.push_back(inheritance.more(replica));
 
   serves_locks_ = [&world, &tls, listens = c.locks_listen().has_value(), needs_tls = c.tls.lock_service == "only"] {
     return listens && (!needs_tls || tls.context().expires_s() > world.env().clock.wall_ms() / 1000);

@@ -16,6 +16,7 @@
 
 namespace conclave::server {
 
+class CellPart;
 class MemoryPart;
 
 class Parts {
@@ -50,6 +51,7 @@ class Parts {
   std::vector<process::Metric> exported_metrics() const;
 
   std::vector<std::unique_ptr<Part>> parts_;
+  CellPart* cell_ = nullptr;
   const MemoryPart* memory_ = nullptr;
   const Part* zookeeper_api_ = nullptr;
   std::function<OpenPorts()> open_ports_;

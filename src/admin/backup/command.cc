@@ -6,6 +6,7 @@
 #include "admin/backup/backup.h"
 #include "admin/backup/recover.h"
 #include "admin/backup/scheduled/round.h"
+#include "admin/session/local_administration.h"
 #include "admin/session/named_servers.h"
 #include "cli/command/command_line.h"
 #include "cli/options/addresses.h"
@@ -32,6 +33,7 @@ int read_cell(const std::string& servers, const TlsFiles& files, SaveOptions* op
   auto tls = read_tls(files);
   if (!tls) return refuse(tls.error());
   options->cell.tls = *std::move(tls);
+  if (options->cell.tls == nullptr) add_local_credentials(options->cell.servers, &options->cell.auth);
   return 0;
 }
 

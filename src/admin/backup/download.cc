@@ -154,8 +154,9 @@ std::vector<env::Address> followers_first(const CellReport& cell) {
 Result<Download> download_backup(const RunningCell& cell, os::Files& files, const std::string& name) {
   std::vector<env::Address> servers = cell.servers;
   if (servers.size() > 1) {
-    const auto reports = ask_replicas(servers, cell.tls, kProbeTimeout, cell.auth);
+    auto reports = ask_replicas(servers, cell.tls, kProbeTimeout, cell.auth);
     if (!reports) return std::unexpected(reports.error());
+    std::erase_if(reports->replicas, [](const ReplicaReport& replica) { return replica.is_relayed; });
     if (reports->spans_cells()) {
       return fail(ErrorKind::invalid_argument,
                   "the servers belong to different cells, so nothing was saved. conclave status --wide shows the cell "

@@ -113,7 +113,8 @@ void declare_etcd(CommandLine* etcd) {
       "Stop the clients of the source etcd cluster before the import. Keys keep their revisions and versions, and "
       "leases keep their IDs and TTLs; history is not copied, and passwords only from a snapshot. The import does not "
       "modify the source. "
-      "See docs/migrate/from-etcd.md.\nExit codes: 0 done; 1 failed; 2 bad arguments, or the cell already has keys; 3 "
+      "See docs/migrate/etcd-import.md.\nExit codes: 0 done; 1 failed; 2 bad arguments, or the cell already has keys; "
+      "3 "
       "the source or the cell does not answer; 4 the source changed during the import; 130 interrupted.";
   auto* arguments = command->make<ImportArguments>();
   etcd_import::Options& options = arguments->options;

@@ -12,6 +12,7 @@
 #include "base/printing/printable.h"
 #include "cli/command/output.h"
 #include "cli/command/print_text.h"
+#include "state/keys/version.h"
 
 namespace conclave::cli::etcd_import {
 namespace {
@@ -44,6 +45,11 @@ class Import {
 
   Outcome<> run();
   bool has_written() const { return has_written_; }
+  std::string_view consequence() const {
+    return !has_written_ ? "Nothing was changed."
+           : room_       ? "The cell refuses clients until you run the import again with --replace."
+                         : "Do not point clients at the cell. Run the import again with --replace.";
+  }
 
  private:
   Outcome<> connect();
@@ -51,6 +57,10 @@ class Import {
   Outcome<> look_at_cell();
   Outcome<> check_sizes();
   Outcome<> check_size(const keys::KeyValue& kv);
+  Outcome<> check_room();
+  Outcome<> take_step(api::ImportStep step);
+  Outcome<> close_cell();
+  Outcome<> open_cell() { return take_step(api::ImportStep::end); }
   Outcome<> empty_cell();
   Outcome<> begin();
   Outcome<> copy_keys();
@@ -75,7 +85,8 @@ class Import {
   size_t passwords_ = 0;  // that were copied
   int64_t revision_ = 0;  // of the copy
   bool has_written_ = false;
-  std::vector<uint64_t> digests_;  // of the copied keys, in their order
+  std::optional<api::ImportStepResponse> room_;  // It is empty if the cell's release cannot close it for an import.
+  std::vector<uint64_t> digests_;                // of the copied keys, in their order
   uint64_t bytes_ = 0;
   size_t fitting_bytes_ = kBatchBytes;        // the cell accepts a key and a value of this size
   std::map<int64_t, int64_t> keys_by_lease_;  // copied or not
@@ -85,11 +96,11 @@ Outcome<> Import::run() {
   using Step = Outcome<> (Import::*)();
   std::vector<Step> steps = {&Import::connect, &Import::look_at_source, &Import::look_at_cell};
   if (options_.dry_run) {
-    steps.push_back(&Import::copy_keys);
+    steps.insert(steps.end(), {&Import::copy_keys, &Import::check_room});
   } else {
-    steps.insert(steps.end(),
-                 {&Import::check_sizes, &Import::empty_cell, &Import::begin, &Import::copy_keys, &Import::finish,
-                  &Import::copy_users, &Import::check_copy, &Import::check_source, &Import::renew_leases});
+    steps.insert(steps.end(), {&Import::check_sizes, &Import::close_cell, &Import::empty_cell, &Import::begin,
+                               &Import::copy_keys, &Import::finish, &Import::copy_users, &Import::check_copy,
+                               &Import::check_source, &Import::renew_leases, &Import::open_cell});
   }
   for (const Step step : steps) {
     if (auto done = (this->*step)(); !done) return done;
@@ -114,6 +125,14 @@ Outcome<> Import::connect() {
   }
   if (source_.is_cell() && source_.is_same_cluster(cell_)) {
     return end_with(Exit::refused, "--from and --to name the same cell: the source and the destination must differ");
+  }
+  const auto can_close = cell_.offers(api::Method::import_step);
+  if (!can_close) return std::unexpected(can_close.error());
+  if (*can_close) {
+    room_.emplace();
+    cell_.act_as_importer();
+  } else {
+    print_error("warning: the cell's release serves clients during the import, with partial data: keep them away\n");
   }
   return {};
 }
@@ -153,6 +172,7 @@ Outcome<> Import::look_at_cell() {
         "warning: no password is copied until the cell is upgraded and you run `conclave upgrade finalize`. "
         "Before you repeat the import, delete the users that it has created\n");
   }
+  if (auto looked = take_step(api::ImportStep::look); !looked) return looked;
   const auto all = count_keys(cell_, range_of({}));
   if (!all) return std::unexpected(all.error());
   of_cell_ = *all;
@@ -202,7 +222,36 @@ Outcome<> Import::check_size(const keys::KeyValue& kv) {
                                             shown(kv.key), bytes));
 }
 
+std::string_view advice_on_room(const std::optional<api::ImportStepResponse>& room) {
+  if (room && room->is_limited_by_disk) {
+    return "free or add disk space on the replicas, which need five times the size of their compressed data";
+  }
+  return "raise memory.bytes or memory.tree_bytes_max on the replicas";
+}
+
+Outcome<> Import::check_room() {
+  const uint64_t of_each_key = keys::key_bytes(0) + keys::version_bytes(0) + keys::kDeletionBytes;
+  const uint64_t needed = bytes_ + digests_.size() * of_each_key;
+  if (!room_ || needed <= room_->bytes_max) return {};
+  return end_with(Exit::failed, fmt::format("the keys need {} bytes, but the cell has room for {}: {}", needed,
+                                            room_->bytes_max, advice_on_room(room_)));
+}
+
 // --- the copy
+
+Outcome<> Import::take_step(api::ImportStep step) {
+  if (!room_) return {};
+  const auto taken = cell_.ask<api::ImportStepResponse>(api::Method::import_step, api::ImportStepRequest{step});
+  if (!taken) return std::unexpected(taken.error());
+  room_ = *taken;
+  return {};
+}
+
+// The cell stays closed if the import fails, so that no client ever sees a part of the keys.
+Outcome<> Import::close_cell() {
+  has_written_ = true;
+  return take_step(api::ImportStep::begin);
+}
 
 Outcome<> Import::empty_cell() {
   if (of_cell_.keys == 0) return {};
@@ -289,9 +338,9 @@ Outcome<> Import::write(std::vector<keys::KeyValue> kvs) {
     failure.message =
         "the cell's keys have changed during the import: a client is writing to the cell, or a lease has expired";
   } else if (failure.status == api::status_of(keys::Code::no_space)) {
+    static_cast<void>(take_step(api::ImportStep::look));
     failure.message +=
-        ": raise memory.bytes or memory.tree_bytes_max on the replicas, or the bytes limit of the tenant that their "
-        "log names";
+        fmt::format(": {}, or raise the bytes limit of the tenant that their log names", advice_on_room(room_));
   }
   return std::unexpected(std::move(failure));
 }
@@ -437,10 +486,7 @@ Exit run(const Options& options) {
   Import import(waiter, options);
   const Outcome<> done = import.run();
   if (done) return Exit::done;
-  print_text(stderr,
-             fmt::format("conclave etcd import: {}\n{}\n", done.error().message,
-                         import.has_written() ? "Do not point clients at the cell. Run the import again with --replace."
-                                              : "Nothing was changed."));
+  print_text(stderr, fmt::format("conclave etcd import: {}\n{}\n", done.error().message, import.consequence()));
   return done.error().exit == Exit::refused && import.has_written() ? Exit::failed : done.error().exit;
 }
 

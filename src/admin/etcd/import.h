@@ -1,5 +1,5 @@
 // `conclave etcd import`: copies one revision of an etcd, or a snapshot, into the keyspace of a cell, and checks the
-// copy. docs/migrate/from-etcd.md is the manual.
+// copy. docs/migrate/etcd-import.md is the manual.
 #pragma once
 
 #include <string>

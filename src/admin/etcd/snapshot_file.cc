@@ -1,16 +1,11 @@
 #include "admin/etcd/snapshot_file.h"
 
 #include <algorithm>
-#include <cerrno>
-#include <fcntl.h>
 #include <fmt/format.h>
-#include <sys/mman.h>
-#include <sys/stat.h>
 #include <utility>
 
-#include "os/error.h"
-#include "os/fd.h"
 #include "wire/bolt/layout.h"
+#include "wire/etcd/stored.h"
 
 namespace conclave::cli::etcd_import {
 namespace {
@@ -41,25 +36,15 @@ std::vector<Name> names_in(const Map& map) {
 }  // namespace
 
 Result<std::unique_ptr<SnapshotFile>> SnapshotFile::open(const std::string& path) {
-  const os::Fd file(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));
-  struct stat status{};
-  if (!file || ::fstat(file.get(), &status) != 0) return fail(ErrorKind::io, os::errno_words(errno));
-  if (!S_ISREG(status.st_mode)) return fail(ErrorKind::invalid_argument, "it is not a regular file");
-  if (status.st_size == 0) return fail(ErrorKind::corrupt, "the file is empty");
-  const auto size = static_cast<size_t>(status.st_size);
-  const void* const mapped = ::mmap(nullptr, size, PROT_READ, MAP_PRIVATE, file.get(), 0);
-  if (mapped == MAP_FAILED) return fail(ErrorKind::io, os::errno_words(errno));
-  std::unique_ptr<SnapshotFile> opened(new SnapshotFile({static_cast<const char*>(mapped), size}));
+  auto file = os::MappedFile::open(path);
+  if (!file) return std::unexpected(file.error());
+  std::unique_ptr<SnapshotFile> opened(new SnapshotFile(*std::move(file)));
   if (auto loaded = opened->load(); !loaded) return std::unexpected(loaded.error());
   return opened;
 }
 
-SnapshotFile::~SnapshotFile() {
-  ::munmap(const_cast<char*>(mapped_.data()), mapped_.size());  // NOLINT(cppcoreguidelines-pro-type-const-cast)
-}
-
 Result<> SnapshotFile::load() {
-  const auto reader = bolt::Reader::open(mapped_);
+  const auto reader = bolt::Reader::open(file_.bytes());
   if (!reader) return std::unexpected(reader.error());
   has_checksum_ = reader->has_checksum();
   // A compaction may have removed all records of the last revisions.

@@ -4,9 +4,11 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "admin/etcd/failure.h"
+#include "os/files/mapped_file.h"
 #include "wire/bolt/reader.h"
 #include "wire/etcd/codec.h"
 #include "wire/etcd/methods.h"
@@ -17,9 +19,6 @@ class SnapshotFile {
  public:
   // Checks the whole file, and indexes its keys. Their values stay in the file.
   static Result<std::unique_ptr<SnapshotFile>> open(const std::string& path);
-  ~SnapshotFile();
-  SnapshotFile(const SnapshotFile&) = delete;
-  SnapshotFile& operator=(const SnapshotFile&) = delete;
 
   // The request and the response are JSON.
   Bytes answer(api::Method method, BytesView request) const;
@@ -29,13 +28,13 @@ class SnapshotFile {
   const std::map<std::string, std::string>& password_hashes() const { return password_hashes_; }
 
  private:
-  explicit SnapshotFile(BytesView mapped) : mapped_(mapped) {}
+  explicit SnapshotFile(os::MappedFile file) : file_(std::move(file)) {}
 
   Result<> load();
   Result<> load_keys(const bolt::Reader& reader);
   keys::RangeResponse range(const keys::RangeRequest& request) const;
 
-  const BytesView mapped_;
+  const os::MappedFile file_;
   bool has_checksum_ = false;
   int64_t revision_ = 1;
   std::map<Bytes, BytesView> keys_;  // with the record of their newest version

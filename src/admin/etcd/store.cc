@@ -132,10 +132,15 @@ Outcome<> Store::identify_one() {
         fmt::format("{} is a web server without the etcd v3 API: a request for /version returned HTTP status {}",
                     name(), version->status));
   }
-  const auto own_call = get(std::string(json_path(api::Method::import_keys)));
-  if (!own_call) return std::unexpected(own_call.error());
-  is_cell_ = own_call->status == kMethodNotAllowed;
+  const auto has_own_call = offers(api::Method::import_keys);
+  if (!has_own_call) return std::unexpected(has_own_call.error());
+  is_cell_ = *has_own_call;
   return {};
+}
+
+Outcome<bool> Store::offers(api::Method method) {
+  const auto page = get(std::string(json_path(method)));
+  return page ? Outcome<bool>(page->status == kMethodNotAllowed) : std::unexpected(page.error());
 }
 
 Outcome<http::Response> Store::get(std::string path) {
@@ -206,8 +211,10 @@ std::unique_ptr<http::Call> Store::send(api::Method method, Bytes body, size_t t
                           .target = std::string(json_path(method)),
                           .patience = patience,
                           .bytes_max = kAnswerBytesMax,
-                          .content = {.fields = {{"Content-Type", "application/json"}}, .body = std::move(body)}};
-  if (!token_.empty()) question.content.fields["Authorization"] = token_;
+                          .content = {.fields = {{"Content-Type", "application/json"}}, .body = std::move(body)},
+                          .idle = &connections_};
+  const std::string token = std::string(is_importer_ ? api::kImportTokenPrefix : "") + token_;
+  if (!token.empty()) question.content.fields["Authorization"] = token;
   return std::make_unique<http::Call>(env().executor, network_.get(), std::move(question), std::move(done));
 }
 

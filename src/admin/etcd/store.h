@@ -57,9 +57,13 @@ class Store {
   bool is_file() const { return !options_.file.empty(); }
   // REQUIRES: is_file(), and identify() has succeeded.
   const SnapshotFile& file() const { return *file_; }
+  // Returns whether the cell has this call, which an earlier release may lack.
+  Outcome<bool> offers(api::Method method);
   const std::string& version() const { return version_; }
   // Logs in, and checks that all servers are of one cluster. REQUIRES: identify() has succeeded.
   Outcome<> open();
+  // From now on the calls are served although the cell is closed for an import. REQUIRES: the cell knows ImportStep.
+  void act_as_importer() { is_importer_ = true; }
   // REQUIRES: both are open.
   bool is_same_cluster(const Store& other) const { return cluster_.matches(other.cluster_); }
   // "--from host:2379".
@@ -121,6 +125,8 @@ class Store {
   StoreOptions options_;
   const Duration patience_;
   CellNetwork network_;
+  http::IdleConnections connections_;
+  bool is_importer_ = false;
   size_t turn_ = 0;  // the server in use, modulo their number
   bool is_cell_ = false;
   std::string version_;

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <utility>
 
+#include "admin/session/local_administration.h"
 #include "admin/session/named_servers.h"
 #include "cli/options/addresses.h"
 #include "cli/options/common_options.h"
@@ -31,9 +32,11 @@ Result<MemberOptions> read_options(const ConnectionArguments& arguments) {
   if (auto good = check_auth(arguments.auth); !good) return std::unexpected(good.error());
   auto tls = read_tls(arguments.tls);
   if (!tls) return std::unexpected(tls.error());
+  std::vector<std::string> auth = arguments.auth;
+  if (*tls == nullptr) add_local_credentials(*servers, &auth);
   return MemberOptions{.servers = *std::move(servers),
                        .tls = *std::move(tls),
-                       .auth = arguments.auth,
+                       .auth = std::move(auth),
                        .timeout = arguments.timeout,
                        .on_obstacle = [](const std::string& why) { refuse(why); }};
 }

@@ -72,7 +72,7 @@ void find_master(MemberOptions options, CellReport* cell) {
 
 Result<CellReport> ask_cell(const MemberOptions& options) {
   auto cell = ask_replicas(options.servers, options.tls, options.timeout, options.auth);
-  if (!cell) return cell;
+  if (!cell || std::ranges::any_of(cell->replicas, &ReplicaReport::is_relayed)) return cell;
   add_other_members(options, &*cell);
   find_master(options, &*cell);
   return cell;

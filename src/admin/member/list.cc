@@ -22,6 +22,10 @@ std::vector<std::string> peers_of(const ServerLine& server) {
 // What the member says of itself.
 ReplicaReport report_of(const ServerLine& server, const CellReport& cell) {
   const auto address = client_address_of(server);
+  const bool is_relayed = std::ranges::any_of(cell.replicas, &ReplicaReport::is_relayed);
+  if (const ReplicaReport* const own = cell.find(server.id); own != nullptr && (is_relayed || !address)) return *own;
+  if (is_relayed)
+    return {.reach = health::Reach::unreachable, .error = "not reachable: it does not answer this replica"};
   const auto found = std::ranges::find_if(cell.replicas, [&](const ReplicaReport& r) { return r.address == address; });
   std::string problem = "the member list has no client address for this member";
   if (found != cell.replicas.end()) {

@@ -108,7 +108,9 @@ Result<> transfer_mastership(const MemberOptions& options, int64_t id) {
     const bool repeats = asked && now - *asked >= kRepeatAfter && std::ranges::any_of(cell->replicas, is_it_serving);
     if (!masters.empty() && (!asked || repeats)) {
       asked = now;
-      if (auto begun = ask_master(options, masters.front()->address, id); !begun) return begun;
+      // A replica that passes on the master's report also passes on the request.
+      const env::Address& to = masters.front()->is_relayed ? options.servers.front() : masters.front()->address;
+      if (auto begun = ask_master(options, to, id); !begun) return begun;
     }
     std::this_thread::sleep_for(kTransferPoll);
   } while (std::chrono::steady_clock::now() < deadline);

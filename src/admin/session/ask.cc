@@ -4,6 +4,7 @@
 #include <string_view>
 #include <utility>
 
+#include "admin/session/local_administration.h"
 #include "client/zookeeper/four_letter.h"
 #include "health/four_letter.h"
 #include "os/world.h"
@@ -53,6 +54,7 @@ Result<CellReport> ask_replicas(const std::vector<env::Address>& addresses, cons
     cell.replicas.push_back(read_report(addresses[i], answers[i]));
     cell.replicas.back().compare_clocks(times_ms[i].first, times_ms[i].second);
   }
+  add_relayed_reports(timeout, &cell);
   return cell;
 }
 

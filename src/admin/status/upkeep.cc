@@ -16,8 +16,9 @@ std::string upkeep_text(const CellReport& cell) {
   const auto best = std::ranges::max_element(cell.replicas, {}, knowledge);
   if (best == cell.replicas.end() || !best->status.upkeep) return {};
   const wire::admin::Upkeep& upkeep = *best->status.upkeep;
-  std::string out = upkeep.is_finalized ? "rollback: not possible, because the cell is finalized\n"
-                                        : "rollback: possible until you run `conclave upgrade finalize`\n";
+  std::string out = upkeep.is_finalized
+                        ? "rollback: not possible to an earlier release, because the cell is finalized\n"
+                        : "rollback: possible until you run `conclave upgrade finalize`\n";
   if (upkeep.data_format && !upkeep.is_finalized) out += fmt::format("data format: {}\n", *upkeep.data_format);
   const auto is_marked = [](const wire::admin::Member& member) { return member.mark != wire::admin::Mark::none; };
   if (upkeep.repair != wire::admin::Repair::disabled || std::ranges::any_of(best->status.members, is_marked)) {

@@ -8,6 +8,7 @@
 
 #include "base/log.h"
 #include "frontend/etcd/calls/inner_call.h"
+#include "frontend/etcd/calls/pages.h"
 #include "frontend/etcd/connections/connection.h"
 
 namespace conclave::frontend::etcd {
@@ -107,6 +108,7 @@ class Server::Impl final : replica::ReplicaObserver {
             calls_.cluster().quota_bytes()};
   }
   const CallMetrics& call_metrics() { return cell_.call_metrics(); }
+  const Calls& calls() const { return calls_; }
 
  private:
   static constexpr Duration kTick = Duration::millis(100);
@@ -138,6 +140,7 @@ class Server::Impl final : replica::ReplicaObserver {
   // A removed member of etcd exits. Kubernetes and Patroni rely on that: they leave an endpoint when its connections
   // fail, but not when its calls do. The same therefore applies to a replica that has failed.
   bool turns_clients_away() const {
+    if (cell_.closure() == keys::Closure::rollback) return true;
     if (context_.replica.serving()) return false;
     const replica::Status status = context_.replica.status();
     return status.is_withdrawn || (status.outside && cell_.keyspace().is_open());
@@ -177,7 +180,12 @@ class Server::Impl final : replica::ReplicaObserver {
   void tick() {
     timer_ = context_.executor.schedule(is_on() ? kTick : kAnnouncePause, [this] { tick(); });
     const Instant now = context_.clock.now();
-    announce(now);
+    if (cell_.closure() == keys::Closure::rollback) {
+      end_connections();
+    } else {
+      announce(now);
+      calls_.members().claim_vote();
+    }
     note_readiness();
     watches_.on_tick();
     std::erase_if(inner_calls_, [now](const auto& call) { return !call->on_tick(now); });
@@ -188,7 +196,8 @@ class Server::Impl final : replica::ReplicaObserver {
   void announce(Instant now) {
     const auto& urls = cell_.keyspace().urls();
     const auto listed = urls.find(context_.replica.id().value);
-    const std::string url = is_on() ? settings_.url : "";
+    std::string url = is_on() ? settings_.url : "";
+    if (settings_.member_id != 0) url = member_announcement(settings_.member_id, settings_.name, url);
     const bool is_known =
         (listed == urls.end() ? "" : listed->second) == url && (cell_.keyspace().is_open() || !is_on());
     if (is_known || !context_.replica.serving() || now < next_announcement_) return;
@@ -253,6 +262,12 @@ std::vector<env::Address> Server::addresses() const {
 }
 ServerFigures Server::figures() const {
   return impl_->figures();
+}
+http::Response Server::page(const http::Request& request) const {
+  std::string query;
+  for (const auto& [name, value] : request.query) query += name + '=' + value + '&';
+  Page page = page_at(impl_->calls(), request.method, request.path, query);
+  return {.status = page.status, .type = std::string(page.type), .body = std::move(page.body), .allow = {}};
 }
 const CallMetrics& Server::call_metrics() const {
   return impl_->call_metrics();

@@ -12,6 +12,7 @@
 #include "base/result.h"
 #include "frontend/etcd/core/context.h"
 #include "frontend/etcd/settings.h"
+#include "wire/http/message.h"
 
 namespace conclave::frontend::etcd {
 
@@ -60,6 +61,9 @@ class Server {
   void seconds_left(int64_t lease, std::function<void(std::optional<int64_t>)> done);
   // The watch with the lowest number above `number`.
   std::optional<SeenWatch> watch_after(uint64_t number) const;
+
+  // Answers a request for the health checks, the version or the metrics that has arrived at another port.
+  http::Response page(const http::Request& request) const;
 
   std::vector<env::Address> addresses() const;
   ServerFigures figures() const;

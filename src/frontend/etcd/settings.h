@@ -29,7 +29,10 @@ struct Limits {
 
 struct Settings {
   std::vector<env::Address> listen;  // empty: the API is off
-  std::string url;                   // of this member, in the list of members
+  std::string url;                   // of this member, in the list of members; several are separated by commas
+  // Both are set if this member has an ID from etcd (core/members.h).
+  uint64_t member_id = 0;
+  std::string name;
   Duration request_timeout = Duration::seconds(7);
   Duration progress_interval = Duration::seconds(5);
   Duration token_lifetime = Duration::seconds(3600);
@@ -37,6 +40,10 @@ struct Settings {
   bool peers_use_tls = false;
   bool certificate_users = false;  // a client certificate logs its client in
   bool keep_alive_needs_login = false;
+  bool awaits_import = false;
+  bool allows_member_changes = false;
+  size_t learners_max = 1;
+  size_t bcrypt_cost = 0;  // 0: new passwords are hashed with scrypt
 };
 
 }  // namespace conclave::frontend::etcd

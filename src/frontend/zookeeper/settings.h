@@ -112,6 +112,8 @@ struct Settings {
   std::function<std::string(std::string_view question)> past;
   // Returns the encoded wire::admin::ReplicaStatus; empty: this server has none.
   std::function<std::string()> status;
+  // Returns what the peers have reported, for commands that cannot reach them; empty: this server does not relay.
+  std::function<std::string()> peer_reports;
   // Returns whether health::readiness_of() says so.
   std::function<bool()> is_ready = [] { return true; };
   // While it returns true, only operators are admitted.

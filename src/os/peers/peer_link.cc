@@ -73,6 +73,9 @@ void PeerLink::on_data(BytesView bytes) {
   Bytes rest;  // keeps what follows the hello
   if (!hello_seen_) {
     hello_bytes_ += bytes;
+    if (!dialled_ && hello_bytes_.starts_with("GET " + std::string(kMemberReportPath) + ' ')) {
+      return owner_->on_report_request(*this);
+    }
     const auto decoded = decode_hello(hello_bytes_);
     if (!decoded) return fail_with(decoded.error());
     if (!*decoded) return;

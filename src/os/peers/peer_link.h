@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <utility>
 
 #include "env/link/peer_lanes.h"
 #include "env/network.h"
@@ -20,6 +21,8 @@ class PeerLinkOwner {
  public:
   virtual ~PeerLinkOwner() = default;
   virtual void on_hello(PeerLink& link, const Hello& hello) = 0;
+  // The other side has asked for kMemberReportPath instead of sending a hello.
+  virtual void on_report_request(PeerLink& link) = 0;
   virtual void on_frame(PeerLink& link, BytesView frame) = 0;
   virtual void on_activity(PeerLink& link, env::LinkActivity activity) = 0;
   // The last call: the connection broke, sent nonsense, or its handshake took too long.
@@ -33,6 +36,7 @@ class PeerLink final : public env::StreamHandler, private env::PeerLanes::Connec
   ~PeerLink() override;
 
   void send_hello(const Hello& hello) { stream_->write(encode(hello)); }
+  void send_raw(Bytes bytes) { stream_->write(std::move(bytes)); }
   // The handshake is over; frames may flow. `has_lanes`: both sides have env::kSplitsFrames.
   void open(ReplicaId peer, bool has_lanes);
   void send_frame(Bytes frame, env::PeerLane lane);

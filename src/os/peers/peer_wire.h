@@ -6,6 +6,7 @@
 #include <functional>
 #include <optional>
 #include <string>
+#include <string_view>
 
 #include "base/bytes.h"
 #include "base/engine_number.h"
@@ -19,6 +20,9 @@ constexpr uint16_t kPeerVersionMin = 2;  // the oldest it still understands
 constexpr size_t kFrameHeaderBytes = 16;
 
 constexpr size_t kFrameBytesOnce = size_t{64} << 20;  // the longest frame of releases without kTakesLongFrames
+
+// An HTTP request for this path may take the place of a hello. A member of an etcd cluster answers it with 404.
+inline constexpr std::string_view kMemberReportPath = "/conclave/member";
 
 // The first message in each direction.
 struct Hello {

@@ -211,7 +211,7 @@ void Peers::knock_at(const env::Address& address, ReplicaId id) {
                      if (!*alive || !stream) return;  // not there: it will connect when it starts
                      Hello hello = hello_to(id, Hello::Status::knock);
                      hello.reason = std::to_string(own_.port) + " " + own_.host;
-                     last_words(link_to(id, host, std::move(*stream)), hello);
+                     last_words(link_to(id, host, std::move(*stream)), encode(hello));
                    });
 }
 
@@ -238,8 +238,8 @@ void Peers::meet(const Hello& hello) {
 }
 
 // Gives them time to leave; then the link is closed, sent or not.
-void Peers::last_words(std::unique_ptr<PeerLink> link, const Hello& hello) {
-  link->send_hello(hello);
+void Peers::last_words(std::unique_ptr<PeerLink> link, Bytes words) {
+  link->send_raw(std::move(words));
   link->close_after_writes();
   loop_.schedule(options_.connect_timeout, [link = std::move(link)] { link->close(); });
 }
@@ -259,7 +259,7 @@ void Peers::dial_failed(ReplicaId id, const Error& reason) {
 }
 
 void Peers::accept(std::unique_ptr<env::Stream> stream) {
-  if (!started_) return;  // the other side tries again
+  if (!started_ && !report_) return;  // the other side tries again
   if (guard_ != nullptr) {
     stream = guard_->accepted(std::move(stream), hosts(),
                               [this, alive = alive_](const env::Address& from, const Error& reason) {
@@ -349,7 +349,12 @@ std::string Peers::objection(const Hello& hello, ReplicaId expected) const {
   return {};
 }
 
+void Peers::on_report_request(PeerLink& link) {
+  last_words(take_pending(link), report_ ? report_() : Bytes());
+}
+
 void Peers::on_hello(PeerLink& link, const Hello& hello) {
+  if (!started_) return bury(take_pending(link));
   if (on_successor_ && succeeds(hello.cell, options_.cell)) on_successor_(hello.cell);
   const bool is_for_us = hello.cell == options_.cell && hello.to == options_.self && hello.from != options_.self;
   const std::string not_admitted =
@@ -386,7 +391,7 @@ void Peers::on_hello(PeerLink& link, const Hello& hello) {
   }
   Hello refusal = hello_to(hello.from, Hello::Status::refused);
   refusal.reason = wrong;
-  last_words(std::move(refused), refusal);
+  last_words(std::move(refused), encode(refusal));
 }
 
 // After a refusal: only a change of the members helps.
@@ -430,7 +435,7 @@ void Peers::on_link_closed(PeerLink& link, const Error& reason) {
   if (auto was_pending = take_pending(link)) {
     bury(std::move(was_pending));
     if (id != ReplicaId()) return dial_failed(id, reason);
-    if (reason.kind != ErrorKind::closed && may_log("stranger")) {
+    if (started_ && reason.kind != ErrorKind::closed && may_log("stranger")) {
       log::warning("os", "closed a connection to the peer port during the handshake",
                    {{"address", link.remote()}, {"reason", reason.message}});
     }

@@ -82,6 +82,9 @@ class Peers final : public env::PeerNetwork, private PeerLinkOwner {
   // Where replicas of the cell may be whose place ours has taken. Each is knocked at, so that it hears of that.
   void set_former_replicas(std::vector<env::Address> addresses) { former_ = std::move(addresses); }
 
+  // `report` returns the whole HTTP response to a request for kMemberReportPath. It is called even before start().
+  void report_with(std::function<Bytes()> report) { report_ = std::move(report); }
+
   std::map<ReplicaId, PeerTraffic> traffic() const;
   // Accepted connections that are not known to be a replica's yet.
   const Newcomers& newcomers() const { return *newcomers_; }
@@ -119,7 +122,7 @@ class Peers final : public env::PeerNetwork, private PeerLinkOwner {
   void knock(ReplicaId peer);
   void on_knock(const PeerLink& link, const Hello& hello);
   void meet(const Hello& hello);
-  void last_words(std::unique_ptr<PeerLink> link, const Hello& hello);
+  void last_words(std::unique_ptr<PeerLink> link, Bytes words);
   void dial_failed(ReplicaId peer, const Error& reason);
   void accept(std::unique_ptr<env::Stream> stream);
   std::vector<std::string> hosts() const;
@@ -137,6 +140,7 @@ class Peers final : public env::PeerNetwork, private PeerLinkOwner {
   Duration jittered(Duration pause);
 
   void on_hello(PeerLink& link, const Hello& hello) override;
+  void on_report_request(PeerLink& link) override;
   void on_frame(PeerLink& link, BytesView frame) override;
   void on_activity(PeerLink& link, env::LinkActivity activity) override { tell_activity(link.peer(), activity); }
   void on_link_closed(PeerLink& link, const Error& reason) override;
@@ -145,6 +149,7 @@ class Peers final : public env::PeerNetwork, private PeerLinkOwner {
   Network& network_;
   const uint64_t incarnation_;
   std::function<void(CellId)> on_successor_;
+  std::function<Bytes()> report_;  // It is null unless the server runs in place of etcd.
   std::vector<env::Address> former_;
   PeerOptions options_;
   Clock clock_;

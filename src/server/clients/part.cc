@@ -32,7 +32,7 @@ Result<> ClientsPart::start() {
   settings.audit_log = audit_.log();
   settings.connection_ended = past_.note_connections();
   settings.past = [this](std::string_view question) { return past_.past().answer(question); };
-  settings.hand_over = [this](ReplicaId to) { return replica_.replica().hand_over(to); };
+  if (!settings.hand_over) settings.hand_over = [this](ReplicaId to) { return replica_.replica().hand_over(to); };
   settings.other_figures = [this] {
     NamedFigures all;
     for (const PartFigures& part : figures_()) {

@@ -63,6 +63,10 @@ std::vector<settings::Setting> clients_section(ClientsSettings& s) {
        "Hide the address of a cell with one member from clients that follow `/zookeeper/config`, such as Curator."},
       {"clients.super_digest", "DigestAuthenticationProvider.superDigest", &s.options.super_digest, "super:hash",
        "Password digest of the super user, who has all permissions, as `super:HASH` (empty disables this login)."},
+      {"clients.local_administration", "", &s.local_administration, "",
+       "Administer the cell from a replica's machine, without access to the client ports of the others. The replica "
+       "passes on the status of its peers. Unless `super_digest` is set, it also writes a new super user password into "
+       "its data directory at each start, where commands find it."},
       {"clients.read_only_mode", "readonlymode.enabled", &s.options.read_only_mode_enabled, "",
        "While there is no master, serve reads to clients that allow read-only mode. Sessions created in read-only mode "
        "are closed when the replica leaves that mode, unless `sessions.local` is set."},

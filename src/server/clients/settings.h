@@ -19,6 +19,7 @@ struct ClientsSettings {
   std::string address;  // empty: every interface
   int64_t port = 2'181;
   os::NewcomerLimits newcomers;
+  bool local_administration = false;
   std::string zookeeper_release;          // check() parses it into options.release
   frontend::zookeeper::Settings options;  // as far as files say
 };

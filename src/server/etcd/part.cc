@@ -16,21 +16,29 @@ Result<> EtcdPart::start() {
   if (!options.listen.empty()) password_worker_ = std::make_unique<os::Worker>(world_.loop(), "etcd-passwords");
   const env::World env = world_.env();
   server_ = std::make_unique<frontend::etcd::Server>(
-      frontend::etcd::Context{.clock = env.clock,
-                              .executor = env.executor,
-                              .entropy = env.entropy,
-                              .replica = replica_.replica(),
-                              .password_worker = password_worker_.get(),
-                              .audit_log = audit_.log(),
-                              .state_bytes_max = state_bytes_max_,
-                              .hand_over = [this](ReplicaId to) { return replica_.replica().hand_over(to); },
-                              .metrics = metrics_,
-                              .why_not_ready = [this] { return why_not_ready_(*this); },
-                              .tenants = tenants_.get()},
+      frontend::etcd::Context{
+          .clock = env.clock,
+          .executor = env.executor,
+          .entropy = env.entropy,
+          .replica = replica_.replica(),
+          .password_worker = password_worker_.get(),
+          .audit_log = audit_.log(),
+          .state_bytes_max = state_bytes_max_,
+          .hand_over = [this](ReplicaId to) { return replica_.replica().hand_over(to); },
+          .metrics = metrics_,
+          .why_not_ready = [this] { return why_not_ready_(*this); },
+          .tenants = tenants_.get(),
+          .is_limited_by_disk = [this] { return replica_.replica().state_bytes_max_on_disk() <= state_bytes_max_(); }},
       std::move(options));
   if (auto listening = server_->listen(settings_.tls && settings_.port != 0 ? *tls_.encrypted() : world_.network());
       !listening)
     return listening;
+  for (const wire::etcd::Url& url : metrics_listeners(settings_)) {
+    auto listening = http::Server::listen(env.executor, url.tls ? *tls_.encrypted() : world_.network(), url.address,
+                                          [this](const http::Request& request) { return server_->page(request); });
+    if (!listening) return std::unexpected(listening.error());
+    metrics_servers_.push_back(*std::move(listening));
+  }
   if (password_worker_ != nullptr) {
     standard_metrics_ = std::make_unique<StandardEtcdMetrics>(world_, replica_, *server_);
     root_reset_ = std::make_unique<RootReset>(data_directory_, env.executor, *password_worker_, *server_);

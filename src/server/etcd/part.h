@@ -17,6 +17,7 @@
 #include "server/part.h"
 #include "server/replica/part.h"
 #include "server/tls/part.h"
+#include "wire/http/server.h"
 
 namespace conclave::server {
 
@@ -66,7 +67,8 @@ class EtcdPart final : public Part {
   std::unique_ptr<os::Worker> password_worker_;  // null: the API is off
   std::unique_ptr<frontend::etcd::Server> server_;
   std::unique_ptr<StandardEtcdMetrics> standard_metrics_;  // null: the API is off
-  std::unique_ptr<RootReset> root_reset_;                  // null: the API is off
+  std::vector<std::unique_ptr<http::Server>> metrics_servers_;
+  std::unique_ptr<RootReset> root_reset_;  // null: the API is off
 };
 
 }  // namespace conclave::server

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <fmt/format.h>
 
+#include "env/address.h"
+#include "security/login/bcrypt.h"
 #include "settings/ranges.h"
 #include "settings/spelling/scalars.h"
 #include "wire/http/server.h"
@@ -40,6 +42,21 @@ std::vector<settings::Setting> etcd_section(EtcdSettings& s, replica::Options& r
        "Client URL to advertise in the member list; if empty, the URL is built from `port` and either `address` or "
        "this member's host. If you run `conclave etcd grpc`, advertise that program's URL."},
       {"etcd.tls", "", &s.tls, "", "Accept only TLS connections, with the client settings of section `tls`."},
+      {"etcd.metrics_urls", "", &s.metrics_urls, "URLs",
+       "Further listeners that serve only the health checks and `/metrics`, like etcd's `--listen-metrics-urls`. An "
+       "https:// URL needs `etcd.tls`."},
+      {"etcd.await_import", "", &s.options.awaits_import, "",
+       "Refuse clients with a retryable error, and fail the health checks, until `conclave etcd import` has run. It "
+       "has no effect once the cell has had keys."},
+      {"etcd.member_changes", "", &s.options.allows_member_changes, "",
+       "Allow etcd's calls to add, promote, update and remove members. As in etcd, they need the role `root`, or "
+       "nothing while authentication is disabled."},
+      {"etcd.learners_max", "", &s.options.learners_max, "members",
+       "Number of observers from which etcd's call to add a learner is refused, like etcd's `--max-learners`.", 1, 254},
+      {"etcd.bcrypt_cost", "", &s.options.bcrypt_cost, "",
+       "Hash new passwords with bcrypt at this cost (at least 4), so that etcd can check them. Snapshots then keep "
+       "authentication enabled. 0 means scrypt.",
+       0, login::kBcryptCostMax},
       {"etcd.certificate_users", "", &s.options.certificate_users, "",
        "Log a client without a token in as the etcd user that the common name (CN) of its certificate names. This does "
        "not apply to clients of `conclave etcd grpc` or of a proxy that sends a PROXY protocol header."},
@@ -95,6 +112,12 @@ void check(EtcdSettings& s, const std::string& host, bool tls_only, settings::Re
     }
     return;
   }
+  for (const std::string& text : s.metrics_urls) {
+    const auto url = wire::etcd::parse_url(text);
+    if (!url) report.error("etcd.metrics_urls", "expected URLs of the form http://host:port");
+    if (url && url->tls && !s.tls) report.error("etcd.metrics_urls", "an https:// URL needs etcd.tls");
+  }
+  if (s.options.bcrypt_cost > 0 && s.options.bcrypt_cost < 4) report.error("etcd.bcrypt_cost", "the lowest cost is 4");
   const auto port = static_cast<uint16_t>(s.port);
   std::vector<std::string> hosts = settings::parse_list(s.address);
   if (hosts.empty()) hosts = {s.address};
@@ -121,8 +144,22 @@ void check(EtcdSettings& s, const std::string& host, bool tls_only, settings::Re
   }
 }
 
+std::vector<wire::etcd::Url> metrics_listeners(const EtcdSettings& s) {
+  std::vector<wire::etcd::Url> listeners;
+  for (const std::string& text : s.metrics_urls) {
+    auto url = wire::etcd::parse_url(text);
+    if (!url || s.port == 0) continue;
+    std::string& host = url->address.host;
+    host = env::is_every_address(host) ? "" : host == "localhost" ? "127.0.0.1" : host;
+    listeners.push_back(*std::move(url));
+  }
+  return listeners;
+}
+
 Places places_of(const EtcdSettings& s) {
   Places places;
+  for (const wire::etcd::Url& url : metrics_listeners(s))
+    places.push_back({.setting = "etcd.metrics_urls", .path = {}, .address = url.address});
   for (const env::Address& address : s.options.listen)
     places.push_back({.setting = "etcd.port", .path = {}, .address = address});
   return places;

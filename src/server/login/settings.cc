@@ -32,7 +32,8 @@ std::vector<settings::Setting> login_section(LoginSettings& s) {
       {"login.required", "enforce.auth.enabled", &s.required, "",
        "Refuse ZooKeeper and lock service clients not authenticated by one of `schemes` or as the super user."},
       {"login.schemes", "enforce.auth.schemes", &s.schemes, "schemes",
-       "Authentication schemes (`sasl`, `x509`, `digest`, `ip`) that satisfy `login.required`, which needs at least "
+       "Authentication schemes (`sasl`, `x509`, `digest`, `ip`, or `super` to admit nobody else) that satisfy "
+       "`login.required`, which needs at least "
        "one. The `digest` scheme accepts any password, and `ip` accepts any address. In zoo.cfg, "
        "`sessionRequireClientSASLAuth=true` requires `sasl`."},
   };
@@ -79,7 +80,7 @@ void check(LoginSettings& login, bool certificates, settings::Report& report) {
       }
     } else if (scheme == "x509" && !certificates) {
       report.error("login.schemes", "x509 authentication requires TLS with client certificates");
-    } else if (scheme != "sasl" && scheme != "x509" && scheme != "digest" && scheme != "ip") {
+    } else if (scheme != "sasl" && scheme != "x509" && scheme != "digest" && scheme != "ip" && scheme != "super") {
       report.error("login.schemes",
                    fmt::format("unknown authentication scheme \"{}\": use sasl, x509, digest or ip", scheme));
     }

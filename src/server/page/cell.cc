@@ -183,6 +183,8 @@ CellPage::CellPage(const env::World& world, const replica::ReplicaPort& replica,
       told_(world.peers, [this](std::string_view what) { return answer(what); }),
       findings_(
           world, told_, [this] { return sources_.figures().status; }, sources_.word),
+      peer_reports_(world.clock, replica, told_,
+                    {sources_.word, [this] { return encode(sources_.figures().status); }, sources_.hand_over}),
       follow_(world.clock, world.executor, replica, watch, told_),
       points_(
           world.clock, world.executor, sources_.figures, [this] { return past_.role(); },
@@ -263,6 +265,7 @@ CellPage::History CellPage::history() const {
 OrderedJson CellPage::answer(std::string_view what) const {
   if (OrderedJson told = waiters_.tell(what); !told.is_null()) return told;
   if (OrderedJson status = findings_.tell(what); !status.is_null()) return status;
+  if (OrderedJson report = peer_reports_.tell(what); !report.is_null()) return report;
   if (what != kFigures && what != kFiguresAndMasters) return follow_.answer(what);
   OrderedJson json = to_json(view_of(sources_.figures(), past_.role()));
   if (what == kFigures) return json;

@@ -14,6 +14,7 @@
 
 #include "env/world.h"
 #include "server/cell/follow.h"
+#include "server/cell/peer_reports.h"
 #include "server/cell/points.h"
 #include "server/cell/replica_view.h"
 #include "server/cell/told_figures.h"
@@ -35,6 +36,7 @@ class CellPage {
     std::function<std::optional<size_t>()> machines;  // of the registry; nothing: this replica is no member
     std::function<std::string()> repair;              // as `conclave status` shows it
     Findings::Word word;
+    std::function<Result<>(ReplicaId to)> hand_over;
   };
   // References outlive it.
   CellPage(const env::World& world, const replica::ReplicaPort& replica, WriteWatch& watch, Past& past,
@@ -44,6 +46,7 @@ class CellPage {
 
   // `page` outlives them.
   Paths paths(PageClient& page);
+  PeerReports& peer_reports() { return peer_reports_; }
 
   // What the answer to /v1/cell is made of. Pure from there on.
   struct Told {
@@ -103,6 +106,7 @@ class CellPage {
   const Sources sources_;
   ToldFigures told_;
   Findings findings_;
+  PeerReports peer_reports_;
   Follow follow_;
   Points points_;
   std::map<ReplicaId, Heard> heard_;

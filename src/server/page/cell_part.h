@@ -44,11 +44,16 @@ class CellPart final : public Part {
     const auto word = [this](std::string_view name) { return clients_.server().report(name); };
     cell_ = std::make_unique<CellPage>(
         env, replica_.replica(), replica_.watch(), past_.past(), page_.waiters(),
-        CellPage::Sources{
-            .figures = figures, .machines = [this] { return page_.count_machines(); }, .repair = repair, .word = word});
+        CellPage::Sources{.figures = figures,
+                          .machines = [this] { return page_.count_machines(); },
+                          .repair = repair,
+                          .word = word,
+                          .hand_over = [this](ReplicaId to) { return replica_.replica().hand_over(to); }});
     page_.offer(cell_->paths(page_.client()));
     return {};
   }
+  // REQUIRES: started.
+  PeerReports& peer_reports() { return cell_->peer_reports(); }
   void stop() override { cell_->close(); }
   void abandon(bool /*started*/) override {
     if (cell_ != nullptr) cell_->close();

@@ -31,6 +31,8 @@ std::vector<settings::Setting> replica_section(ReplicaSettings& s) {
        "Directory for the journal (empty means the data directory)."},
       {"replica.listen_on_all_addresses", "quorumListenOnAllIPs", &s.listen_on_all_addresses, "",
        "Listen for peers on every interface instead of on this replica's peer address only."},
+      {"replica.peer_listen_address", "", &s.peer_listen_address, "host:port",
+       "Listen for peers at this address instead of at this replica's peer address, for example behind NAT."},
       {"replica.ignore_zookeeper_data", "", &s.ignore_zookeeper_data, "",
        "Start even if the directories hold data of Apache ZooKeeper, which is not read."},
       {"replica.core_files", "", &s.core_files, "",

@@ -204,6 +204,9 @@ void check(CellSettings& cell, ReplicaSettings& replica, Report& report) {
   find_self(cell.members, replica, report);
   check_peer_type(cell.members, replica.id, report);
   check_wildcard_hosts(cell.members, report);
+  if (const std::string& text = replica.peer_listen_address; !text.empty() && !env::parse_address(text)) {
+    report.error("replica.peer_listen_address", "expected an address of the form host:port");
+  }
   check_consensus(replica.options, report);
 }
 

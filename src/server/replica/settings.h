@@ -33,6 +33,7 @@ struct ReplicaSettings {
   std::string journal_directory;  // empty: the data directory
   std::string zone;
   bool listen_on_all_addresses = false;
+  std::string peer_listen_address;  // empty: the peer address in the member list
   bool ignore_zookeeper_data = false;
   bool core_files = false;
   Duration join_warning = Duration::seconds(20);

@@ -262,6 +262,10 @@ std::vector<std::pair<std::string_view, int64_t>> Service::promises() const {
 const keys::Keyspace& Service::keyspace() const {
   return impl_->state.keyspace;
 }
+keys::Keyspace& Service::keyspace_to_fill() {
+  CONCLAVE_ASSERT(last_zxid() == Zxid());
+  return impl_->state.keyspace;
+}
 bool Service::sweep_keys(Budget& budget) {
   keys::Keyspace& keyspace = impl_->state.keyspace;
   while (keyspace.can_sweep() && !budget.is_spent()) budget.spend(keyspace.sweep(1));

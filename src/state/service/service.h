@@ -231,6 +231,8 @@ class Service {
 
   // --- the keyspace of the etcd v3 API: a second state, in the same snapshots and the same digest
   const keys::Keyspace& keyspace() const;
+  // For building the first state of a cell from etcd's files. REQUIRES: no transaction has been applied.
+  keys::Keyspace& keyspace_to_fill();
   // Frees some of the versions that compactions have dropped, as each apply does. Call it regularly. Returns false if
   // the budget was not enough.
   bool sweep_keys(Budget& budget);

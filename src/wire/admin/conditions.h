@@ -11,6 +11,12 @@ namespace conclave::wire::admin {
 // The four-letter word `cell` with this argument asks for the typed status (status.h). Each further line of the request
 // has credentials. The last line of the answer begins with kStatusLabel; older releases ignore the argument.
 inline constexpr std::string_view kStatusArgument = " status";
+// With this argument, a replica whose port is only for its own machine passes on what its peers have reported.
+inline constexpr std::string_view kPeersArgument = " peers";
+// Such a replica has these two lines in its answer to `cell`. The second names a file that contains its client port and
+// the super user's credentials.
+inline constexpr std::string_view kRelaysFact = "relays_peers", kCredentialsFact = "credentials_file";
+inline constexpr std::string_view kCredentialsFile = "admin-credentials";
 inline constexpr std::string_view kStatusLabel = "conclave_status\t";
 
 // Why a replica does not take part in its cell, or cannot be elected.

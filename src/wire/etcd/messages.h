@@ -122,6 +122,20 @@ struct MemberListResponse {
   Header header;
   std::vector<Member> members;
 };
+struct MemberAddRequest {
+  std::vector<std::string> peer_urls;
+  bool is_learner = false;
+};
+struct MemberAddResponse {
+  Header header;
+  Member member;
+  std::vector<Member> members;
+};
+// To remove, promote or update a member. The responses have the form of a MemberListResponse.
+struct MemberRequest {
+  uint64_t id = 0;
+  std::vector<std::string> peer_urls;
+};
 struct StatusResponse {
   Header header;
   std::string version;
@@ -161,6 +175,21 @@ struct MoveLeaderRequest {
 struct SnapshotResponse {
   uint64_t remaining_bytes = 0;
   Bytes blob;
+};
+
+// --- imports, which are Conclave's own
+
+// A token that begins with this belongs to the importing command, which may use a keyspace that is closed for it.
+inline constexpr std::string_view kImportTokenPrefix = "import:";
+
+enum class ImportStep : int32_t { look, begin, end };
+struct ImportStepRequest {
+  ImportStep step = ImportStep::look;
+};
+struct ImportStepResponse {
+  Header header;
+  uint64_t bytes_max = 0;  // that the keyspace may take
+  bool is_limited_by_disk = false;
 };
 
 // --- users and roles
@@ -260,23 +289,6 @@ struct LeaderResponse {
   KeyValue kv;
 };
 
-// --- the records in etcd's snapshot files, besides KeyValue. They exist only as protobuf.
-
-struct StoredLease {
-  int64_t id = 0;
-  int64_t ttl = 0;
-};
-struct StoredUser {
-  std::string name;
-  std::string password_hash;
-  std::vector<std::string> roles;
-  std::optional<UserOptions> options;
-};
-struct StoredRole {
-  std::string name;
-  std::vector<keys::Permission> permissions;
-};
-
 // Every message that travels by itself.
 // clang-format off
 #define CONCLAVE_ETCD_MESSAGES(X)                                                                                      \
@@ -289,7 +301,8 @@ struct StoredRole {
   X(RevokeRoleRequest) X(GrantPermissionRequest) X(RevokePermissionRequest) X(AuthenticateResponse)                    \
   X(AuthStatusResponse) X(RolesResponse) X(UsersResponse) X(RoleResponse)                                              \
   X(RangeStreamResponse) X(SnapshotResponse) X(CampaignRequest) X(LockResponse) X(UnlockRequest) X(CampaignResponse)   \
-  X(ProclaimRequest) X(LeaderRequest) X(LeaderResponse)
+  X(ProclaimRequest) X(LeaderRequest) X(LeaderResponse) X(MemberAddRequest) X(MemberAddResponse) X(MemberRequest)      \
+  X(ImportStepRequest) X(ImportStepResponse)
 // clang-format on
 
 }  // namespace conclave::wire::etcd

@@ -26,6 +26,8 @@
     RevisionRequest, free, kv, compact)                                                                                \
   X(import_keys, "/conclave.Keys/Import", "/v3/conclave/import", unary,                                                \
     keys::ImportRequest, free, kv, import_keys)                                                                        \
+  X(import_step, "/conclave.Keys/ImportStep", "/v3/conclave/import-step", unary,                                       \
+    ImportStepRequest, free, cluster, import_step)                                                                     \
   X(range_stream, "/etcdserverpb.KV/RangeStream", "", server_stream,                                                   \
     keys::RangeRequest, metered, kv, range)                                                                            \
   X(watch, "/etcdserverpb.Watch/Watch", "/v3/watch", bidi_stream,                                                      \
@@ -41,15 +43,15 @@
   X(lease_list, "/etcdserverpb.Lease/LeaseLeases", "/v3/lease/leases", unary,                                          \
     Empty, metered, leases, list)                                                                                      \
   X(member_list, "/etcdserverpb.Cluster/MemberList", "/v3/cluster/member/list", unary,                                 \
-    MemberListRequest, free, cluster, member_list)                                                                     \
+    MemberListRequest, free, members, list)                                                                            \
   X(member_add, "/etcdserverpb.Cluster/MemberAdd", "/v3/cluster/member/add", unary,                                    \
-    void, free, cluster, refuse)                                                                                       \
+    MemberAddRequest, free, members, add)                                                                              \
   X(member_remove, "/etcdserverpb.Cluster/MemberRemove", "/v3/cluster/member/remove", unary,                           \
-    void, free, cluster, refuse)                                                                                       \
+    MemberRequest, free, members, remove)                                                                              \
   X(member_update, "/etcdserverpb.Cluster/MemberUpdate", "/v3/cluster/member/update", unary,                           \
-    void, free, cluster, refuse)                                                                                       \
+    MemberRequest, free, members, update)                                                                              \
   X(member_promote, "/etcdserverpb.Cluster/MemberPromote", "/v3/cluster/member/promote", unary,                        \
-    void, free, cluster, refuse)                                                                                       \
+    MemberRequest, free, members, promote)                                                                             \
   X(alarm, "/etcdserverpb.Maintenance/Alarm", "/v3/maintenance/alarm", unary,                                          \
     AlarmRequest, free, cluster, alarm)                                                                                \
   X(status, "/etcdserverpb.Maintenance/Status", "/v3/maintenance/status", unary,                                       \

@@ -22,7 +22,7 @@ enum class Shape : uint8_t { unary, server_stream, bidi_stream };
 // A metered call counts against the rate limits of its tenant, and waits for them.
 enum class Cost : uint8_t { free, metered };
 // The part of the server that handles a call.
-enum class Service : uint8_t { kv, watches, leases, cluster, auth, locks };
+enum class Service : uint8_t { kv, watches, leases, cluster, members, auth, locks };
 
 struct MethodRow {
   std::string_view grpc_path;

@@ -146,7 +146,7 @@ class ProtobufReader {
       fault_ = "a protobuf field has the wrong wire type";
     } else if constexpr (kIsNumber<T>) {
       field = static_cast<T>(raw.varint);
-    } else if constexpr (std::is_same_v<T, Bytes>) {
+    } else if constexpr (schema::OneOf<T, Bytes, BytesView>) {
       field = raw.bytes;
     } else {
       read(raw.bytes, &field);
@@ -193,12 +193,8 @@ Result<Message> read_protobuf(BytesView in) {
   template void write_protobuf(const Message&, Bytes*); \
   template Result<Message> read_protobuf(BytesView);
 CONCLAVE_ETCD_MESSAGES(CONCLAVE_INSTANCES)
-CONCLAVE_INSTANCES(KeyValue)
-CONCLAVE_INSTANCES(StoredLease)
-CONCLAVE_INSTANCES(StoredUser)
-CONCLAVE_INSTANCES(StoredRole)
+CONCLAVE_ETCD_STORED(CONCLAVE_INSTANCES)
 #undef CONCLAVE_INSTANCES
-template void write_protobuf(const keys::Entry&, Bytes*);
 template void write_protobuf(const KeyResponse&, Bytes*);
 
 template <class Message>

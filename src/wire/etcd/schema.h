@@ -8,6 +8,7 @@
 
 #include "wire/etcd/long_fields.h"
 #include "wire/etcd/messages.h"
+#include "wire/etcd/stored.h"
 
 namespace conclave::wire::etcd::schema {
 
@@ -57,6 +58,7 @@ constexpr auto names_of(keys::Access) { return listed("READ", "WRITE", "READWRIT
 constexpr auto names_of(WatchFilter) { return listed("NOPUT", "NODELETE"); }
 constexpr auto names_of(EventType) { return listed("PUT", "DELETE"); }
 constexpr auto names_of(AlarmAction) { return listed("GET", "ACTIVATE", "DEACTIVATE"); }
+constexpr auto names_of(ImportStep) { return listed("LOOK", "BEGIN", "END"); }
 constexpr auto names_of(AlarmType) { return listed("NONE", "NOSPACE", "CORRUPT"); }
 
 // Each calls `f(number, name, field)` for the fields of a message.
@@ -156,6 +158,15 @@ void fields(Member& m, auto& f) {
 }
 void fields(MemberListRequest& m, auto& f) { f(1, "linearizable", m.linearizable); }
 void fields(MemberListResponse& m, auto& f) { f(1, "header", m.header); f(2, "members", m.members); }
+void fields(MemberAddRequest& m, auto& f) { f(1, "peerURLs", Text{m.peer_urls}); f(2, "isLearner", m.is_learner); }
+void fields(MemberAddResponse& m, auto& f) {
+  f(1, "header", m.header); f(2, "member", m.member); f(3, "members", m.members);
+}
+void fields(MemberRequest& m, auto& f) { f(1, "ID", m.id); f(2, "peerURLs", Text{m.peer_urls}); }
+void fields(ImportStepRequest& m, auto& f) { f(1, "step", m.step); }
+void fields(ImportStepResponse& m, auto& f) {
+  f(1, "header", m.header); f(2, "bytes_max", m.bytes_max); f(3, "is_limited_by_disk", m.is_limited_by_disk);
+}
 void fields(StatusResponse& m, auto& f) {
   f(1, "header", m.header); f(2, "version", Text{m.version}); f(3, "dbSize", m.db_size); f(4, "leader", m.leader);
   f(5, "raftIndex", m.raft_index); f(6, "raftTerm", m.raft_term); f(7, "raftAppliedIndex", m.raft_applied_index);
@@ -213,6 +224,31 @@ void fields(StoredUser& m, auto& f) {
   f(1, "name", m.name); f(2, "password", m.password_hash); f(3, "roles", m.roles); f(4, "options", m.options);
 }
 void fields(StoredRole& m, auto& f) { f(1, "name", m.name); f(2, "keyPermission", m.permissions); }
+void fields(WalRecord& m, auto& f) { f(1, "type", m.type); f(2, "crc", m.crc); f(3, "data", m.data); }
+void fields(WalMetadata& m, auto& f) { f(1, "NodeID", m.member_id); f(2, "ClusterID", m.cluster_id); }
+void fields(ConfState& m, auto& f) { f(1, "voters", m.voters); f(2, "learners", m.learners); }
+void fields(WalSnapshot& m, auto& f) { f(1, "index", m.index); f(2, "term", m.term); f(3, "conf_state", m.conf_state); }
+void fields(HardState& m, auto& f) { f(1, "term", m.term); f(3, "commit", m.commit); }
+void fields(RaftEntry& m, auto& f) {
+  f(1, "Type", m.type); f(2, "Term", m.term); f(3, "Index", m.index); f(4, "Data", m.data);
+}
+void fields(ConfChange& m, auto& f) { f(2, "type", m.type); f(3, "node_id", m.member_id); f(4, "context", m.context); }
+void fields(V2Request& m, auto& f) { f(2, "Method", m.method); }
+void fields(RequestHeader& m, auto& f) { f(2, "username", m.user); f(3, "auth_revision", m.auth_revision); }
+void fields(RaftRequest& m, auto& f) {
+  f(100, "header", m.header); f(4, "put", m.put); f(5, "delete_range", m.delete_range); f(6, "txn", m.txn);
+  f(7, "compaction", m.compaction); f(8, "lease_grant", m.lease_grant); f(9, "lease_revoke", m.lease_revoke);
+  f(10, "alarm", m.alarm);
+  // A range, a lease checkpoint, a login, reads of users and roles, and the versions and names of members.
+  for (const uint32_t number : {3U, 11U, 1012U, 1013U, 1102U, 1106U, 1107U, 1202U, 1300U, 1301U, 1302U}) {
+    f(number, "", m.harmless);
+  }
+}
+void fields(SnapFile& m, auto& f) { f(1, "crc", m.crc); f(2, "data", m.snapshot); }
+void fields(RaftSnapshot::Metadata& m, auto& f) {
+  f(1, "conf_state", m.conf_state); f(2, "index", m.index); f(3, "term", m.term);
+}
+void fields(RaftSnapshot& m, auto& f) { f(1, "data", m.v2_store); f(2, "metadata", m.metadata); }
 // clang-format on
 
 // For writers, which change nothing.
@@ -224,5 +260,7 @@ void fields_to_write(const Message& message, auto& f) {
 // Responses are as long as the keys that were asked for.
 template <class Message>
 inline constexpr size_t kItemsMaxOf = requires(Message m) { m.header; } ? SIZE_MAX : kItemsMax;
+template <>
+inline constexpr size_t kItemsMaxOf<RaftRequest> = kItemsMax;
 
 }  // namespace conclave::wire::etcd::schema

@@ -82,6 +82,20 @@ Status status_of(Trouble trouble) {
     case Trouble::authentication_off: return etcds(failed_precondition, "authentication is not enabled");
     case Trouble::no_permission_given: return etcds(invalid_argument, "permission not given");
     case Trouble::bad_transferee: return etcds(failed_precondition, "bad leader transferee");
+    case Trouble::importing:
+      return ours(unavailable, "the keys are unavailable until `conclave etcd import` has finished");
+    case Trouble::awaits_import:
+      return ours(unavailable, "the keys are unavailable until `conclave etcd import` has run (etcd.await_import)");
+    case Trouble::bad_member_urls: return etcds(invalid_argument, "given member URLs are invalid");
+    case Trouble::peer_urls_exist: return etcds(failed_precondition, "Peer URLs already exists");
+    case Trouble::member_not_found: return etcds(not_found, "member not found");
+    case Trouble::not_a_learner: return etcds(failed_precondition, "can only promote a learner member");
+    case Trouble::learner_not_ready:
+      return etcds(failed_precondition, "can only promote a learner member which is in sync with leader");
+    case Trouble::too_many_learners: return etcds(failed_precondition, "too many learner members in cluster");
+    case Trouble::too_few_started:
+      return etcds(failed_precondition, "re-configuration failed due to not enough started members");
+    case Trouble::unhealthy: return etcds(unavailable, "unhealthy cluster");
   }
   // clang-format on
   std::unreachable();

@@ -60,6 +60,16 @@ enum class Trouble : uint8_t {
   authentication_off,
   no_permission_given,
   bad_transferee,
+  importing,
+  awaits_import,
+  bad_member_urls,
+  peer_urls_exist,
+  member_not_found,
+  not_a_learner,
+  learner_not_ready,
+  too_many_learners,
+  too_few_started,
+  unhealthy,
 };
 
 Status status_of(keys::Code code);

@@ -16,11 +16,27 @@ std::string host_of(const env::Address& server) {
 
 }  // namespace
 
+void IdleConnections::Connection::on_data(BytesView bytes) {
+  if (call == nullptr) is_usable = false;
+  if (call != nullptr) call->on_data(bytes);
+}
+
+void IdleConnections::Connection::on_closed(const Error& reason) {
+  is_usable = false;
+  if (call != nullptr) call->on_closed(reason);
+}
+
 Call::Call(env::Executor& executor, env::Network& network, Question question, Done done)
     : executor_(executor), question_(std::move(question)), done_(std::move(done)) {
   timer_ = executor_.schedule(question_.patience, [this] {
     finish(fail(ErrorKind::timed_out, fmt::format("no answer within {} ms", question_.patience.ms())));
   });
+  while (question_.idle != nullptr && question_.idle->by_server_.contains(question_.server)) {
+    connection_ = std::move(question_.idle->by_server_.extract(question_.server).mapped());
+    if (!connection_->is_usable) continue;
+    send();
+    return;
+  }
   network.connect(
       question_.server, question_.patience,
       alive_.guard([this](Result<std::unique_ptr<env::Stream>> stream) { on_connected(std::move(stream)); }));
@@ -32,16 +48,28 @@ Call::~Call() {
 
 void Call::on_connected(Result<std::unique_ptr<env::Stream>> stream) {
   if (!stream) return finish(std::unexpected(std::move(stream.error())));
-  stream_ = *std::move(stream);
-  stream_->set_handler(this);
-  stream_->write(write_request(question_.method, host_of(question_.server), question_.target, question_.content));
+  connection_ = std::make_unique<IdleConnections::Connection>();
+  connection_->stream = *std::move(stream);
+  connection_->stream->set_handler(connection_.get());
+  send();
+}
+
+void Call::send() {
+  connection_->call = this;
+  connection_->stream->write(write_request(question_.method, host_of(question_.server), question_.target,
+                                           question_.content, /*is_last=*/question_.idle == nullptr));
 }
 
 void Call::on_data(BytesView bytes) {
   received_ += bytes;
   auto result = read(false);
   if (!result) return;
-  stream_->close_after_writes();
+  if (question_.idle != nullptr && result->has_value()) {
+    connection_->call = nullptr;
+    question_.idle->by_server_.emplace(question_.server, std::move(connection_));
+  } else {
+    connection_->stream->close_after_writes();
+  }
   // Not from inside a call of the stream, which is destroyed then; and not when it has closed: there are servers that
   // keep it open.
   executor_.post(alive_.guard([this, result = *std::move(result)]() mutable { finish(std::move(result)); }));

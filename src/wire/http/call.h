@@ -2,6 +2,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -13,6 +14,24 @@
 
 namespace conclave::http {
 
+// Open connections that wait for the next request. It outlives the calls that use it.
+class IdleConnections {
+ private:
+  friend class Call;
+
+  // The handler of a stream never changes, so this one passes everything on to the present call.
+  struct Connection final : env::StreamHandler {
+    void on_data(BytesView bytes) override;
+    void on_closed(const Error& reason) override;
+
+    std::unique_ptr<env::Stream> stream;
+    env::StreamHandler* call = nullptr;
+    bool is_usable = true;
+  };
+
+  std::multimap<env::Address, std::unique_ptr<Connection>> by_server_;
+};
+
 struct Question {
   env::Address server;
   std::string method = "GET";
@@ -21,6 +40,7 @@ struct Question {
   bool with_body = true;        // otherwise the head of the answer is enough
   size_t bytes_max = 64 << 20;  // of an answer with its body
   RequestContent content = {};
+  IdleConnections* idle = nullptr;  // null: the call has a connection of its own. REQUIRES otherwise: `with_body`.
 };
 
 class Call final : env::StreamHandler {
@@ -36,6 +56,7 @@ class Call final : env::StreamHandler {
 
  private:
   void on_connected(Result<std::unique_ptr<env::Stream>> stream);
+  void send();
   void on_data(BytesView bytes) override;
   void on_closed(const Error& reason) override;
   // What has come so far. Nothing: more has to. `ended`: no more does.
@@ -45,7 +66,7 @@ class Call final : env::StreamHandler {
   env::Executor& executor_;
   const Question question_;
   Done done_;
-  std::unique_ptr<env::Stream> stream_;
+  std::unique_ptr<IdleConnections::Connection> connection_;
   Bytes received_;
   env::TimerId timer_ = 0;
   Alive alive_;

@@ -129,12 +129,12 @@ Result<std::optional<Response>> read_response(BytesView received, bool ended, bo
 }
 
 Bytes write_request(std::string_view method, std::string_view host, std::string_view target,
-                    const RequestContent& content) {
-  std::string fields;
+                    const RequestContent& content, bool is_last) {
+  std::string fields = is_last ? "Connection: close\r\n" : "";
   for (const auto& [name, value] : content.fields) fields += fmt::format("{}: {}\r\n", name, value);
   if (!content.body.empty()) fields += fmt::format("Content-Length: {}\r\n", content.body.size());
-  return fmt::format("{} {} HTTP/1.1\r\nHost: {}\r\nUser-Agent: conclave\r\nConnection: close\r\n{}\r\n{}", method,
-                     target, host, fields, content.body);
+  return fmt::format("{} {} HTTP/1.1\r\nHost: {}\r\nUser-Agent: conclave\r\n{}\r\n{}", method, target, host, fields,
+                     content.body);
 }
 
 Bytes write_response(const Response& response, bool with_body) {

@@ -46,9 +46,9 @@ struct RequestContent {
   Bytes body;
 };
 
-// `host`: whom the request names. HTTP/1.1, which some servers demand, for one answer.
+// `host`: whom the request names. HTTP/1.1, which some servers demand. `is_last`: the connection is not used again.
 Bytes write_request(std::string_view method, std::string_view host, std::string_view target,
-                    const RequestContent& content = {});
+                    const RequestContent& content = {}, bool is_last = true);
 // `with_body`: not for HEAD.
 Bytes write_response(const Response& response, bool with_body);
 

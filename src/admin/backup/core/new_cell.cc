@@ -12,6 +12,7 @@
 #include "consensus/paxos/parts/ballots.h"
 #include "env/faults.h"
 #include "state/keys/keyspace.h"
+#include "state/keys/planner/closure.h"
 #include "state/service/evaluate/evaluator.h"
 #include "state/txn/cell_record.h"
 #include "storage/identity.h"
@@ -80,6 +81,10 @@ Result<NewCell> begin_incarnation(state::Service& service, const storage::Snapsh
   if (service.keyspace().is_open()) {
     const keys::Request restore{keys::Caller::cell(), keys::RestoreRequest{revision_by_clock(clock)}};
     closer.run(SessionId(), state::KeysRequest{encode(restore)});
+  }
+  if (keys::closure_of(service.keyspace().urls()) == keys::Closure::rollback) {
+    const keys::Request reopen{keys::Caller::cell(), keys::AnnounceRequest{keys::kClosureMember, ""}};
+    closer.run(SessionId(), state::KeysRequest{encode(reopen)});
   }
   service.set_membership({});  // the founders are the members
 

@@ -16,7 +16,7 @@ constexpr KnownSetting kCatalog[] = {
      "listen-client-urls advertise-client-urls listen-metrics-urls heartbeat-interval election-timeout snapshot-count "
      "quota-backend-bytes max-request-bytes max-txn-ops auto-compaction-mode auto-compaction-retention "
      "watch-progress-notify-interval enable-lease-checkpoint enable-lease-checkpoint-persist feature-gates auth-token "
-     "auth-token-ttl enable-grpc-gateway log-level log-output log-outputs debug proxy",
+     "auth-token-ttl bcrypt-cost max-learners enable-grpc-gateway log-level log-output log-outputs debug proxy",
      "another setting takes precedence"},
     {kClientTls, "no client URL begins with https://, so clients connect without TLS, as they did with etcd"},
     {kPeerTls, "the replicas connect to each other without TLS"},
@@ -33,7 +33,6 @@ constexpr KnownSetting kCatalog[] = {
     {"client-cert-file client-key-file", "a replica makes no connections to its own client port"},
     {"self-signed-cert-validity", "the cell does not generate certificates"},
     {"cors", "the etcd port refuses all cross-origin requests"},
-    {"bcrypt-cost", "new passwords are hashed with scrypt"},
     {"initial-cluster-token", "the name of the cell is derived from the member list"},
     {"wal-dir", "to keep the journal on that disk, set replica.journal_directory to a new directory there"},
     {"force-new-cluster", "use `conclave site recover` after the loss of a quorum"},
@@ -52,7 +51,7 @@ constexpr KnownSetting kCatalog[] = {
      "it tunes etcd's storage engine"},
     {"initial-corrupt-check corrupt-check-time compact-hash-check-enabled compact-hash-check-time",
      "replicas compare and verify their data continuously"},
-    {"initial-election-tick-advance pre-vote strict-reconfig-check max-learners downgrade-check-time "
+    {"initial-election-tick-advance pre-vote strict-reconfig-check downgrade-check-time "
      "next-cluster-version-compatible",
      "the cell has its own rules for elections, membership changes and upgrades"},
     {"grpc-keepalive-interval grpc-keepalive-min-time grpc-keepalive-timeout max-concurrent-streams raft-read-timeout "

@@ -1,34 +1,18 @@
 #include <cerrno>
 #include <cstdio>
-#include <fcntl.h>
 #include <unistd.h>
 
 #include "admin/etcd/convert/convert.h"
+#include "admin/etcd/convert/small_file.h"
 #include "cli/command/command_line.h"
 #include "os/error.h"
-#include "os/fd.h"
 
 namespace conclave::cli {
 namespace {
 
-// The file may be a pipe.
-Result<std::string> read_small_file(const std::string& path) {
-  constexpr size_t kBytesMax = 256 << 10;
-  const os::Fd file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
-  if (!file) return fail(ErrorKind::io, "cannot open the file: " + os::errno_words(errno));
-  std::string content(kBytesMax + 1, '\0');
-  for (size_t size = 0; size <= kBytesMax;) {
-    const ssize_t count = ::read(file.get(), content.data() + size, content.size() - size);
-    if (count < 0) return fail(ErrorKind::io, "cannot read the file: " + os::errno_words(errno));
-    if (count == 0) return content.substr(0, size);
-    size += static_cast<size_t>(count);
-  }
-  return fail(ErrorKind::limit, "the file is larger than 256 KiB");
-}
-
 int print_conversion(etcd_convert::Options options) {
   for (char** variable = environ; *variable != nullptr; ++variable) options.sources.environment.emplace_back(*variable);
-  const etcd_convert::Converted converted = etcd_convert::convert(options, read_small_file);
+  const etcd_convert::Converted converted = etcd_convert::convert(options, etcd_convert::read_small_file);
   for (const std::string& line : converted.lines) print_error("{}\n", line);
   if (converted.toml.empty()) return refuse("no configuration was written");
   print_text(stdout, converted.toml);
@@ -42,7 +26,8 @@ void declare_etcd_convert(CommandLine* command) {
   command->footer =
       "Reads the `ETCD_*` environment variables, and etcd's flags after `--`. As in etcd, a YAML file replaces both. "
       "Prints the TOML configuration on standard output, and each setting that is not converted on standard error. See "
-      "docs/migrate/from-etcd.md.\nExit codes: 0 done; 1 the output cannot be written; 2 bad input, or a setting needs "
+      "docs/migrate/etcd-import.md.\nExit codes: 0 done; 1 the output cannot be written; 2 bad input, or a setting "
+      "needs "
       "--ignore or --members.";
   auto* options = command->make<etcd_convert::Options>();
   command->add_option("--config-file", options->sources.yaml_file, "etcd's YAML configuration file")
@@ -65,6 +50,7 @@ void declare_etcd_convert(CommandLine* command) {
   command->add_option("--ignore", options->ignored, "continue although these security or unknown settings are lost")
       ->value_name("SETTING,...")
       ->comma_separated();
+  command->add_flag("--no-import", options->starts_empty, "serve clients at once, instead of waiting for an import");
   command->after_dashes = &options->sources.flags;
   command->example = "--env-file /etc/default/etcd";
   command->run = [=] { return print_conversion(*options); };

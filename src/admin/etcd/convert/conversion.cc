@@ -1,7 +1,6 @@
 #include "admin/etcd/convert/conversion.h"
 
 #include <algorithm>
-#include <cctype>
 #include <cstdlib>
 #include <fmt/format.h>
 
@@ -11,7 +10,6 @@
 #include "base/printing/json.h"
 #include "base/printing/printable.h"
 #include "server/configuration.h"
-#include "settings/server_line.h"
 #include "settings/spelling/scalars.h"
 #include "settings/spelling/units.h"
 
@@ -67,17 +65,7 @@ int64_t Conversion::parse_duration_ms(std::string_view name, std::string_view pa
 }
 
 std::optional<Url> Conversion::parse_url(std::string_view name, std::string_view part) {
-  const std::string lower = lower_case(trimmed(part));
-  std::string_view rest = lower;
-  const std::string_view scheme = take_until(':', &rest);
-  const auto address = settings::parse_address(trimmed(rest, "/"));
-  const auto is_plain = [](unsigned char c) {
-    return std::isalnum(c) != 0 || std::string_view(".-_:%").contains(static_cast<char>(c));
-  };
-  if ((scheme == "http" || scheme == "https") && rest.starts_with("//") && address &&
-      std::ranges::all_of(address->host, is_plain)) {
-    return Url{*address, scheme == "https"};
-  }
+  if (auto url = wire::etcd::parse_url(part)) return url;
   error(name, part.contains('@')
                   ? "a URL must not contain a user or password"
                   : fmt::format("'{}' is not a URL of the form http://host:port or https://host:port", part));
@@ -115,7 +103,9 @@ void Conversion::warn(std::string_view name, std::string_view why) {
 
 void Conversion::require_consent(std::string_view name, std::string_view why) {
   if (std::ranges::find(ignored_, name) != ignored_.end()) return warn(name, fmt::format("not converted: {}", why));
-  error(name, fmt::format("cannot be converted: {}. To continue without it, add --ignore {}", why, name));
+  error(name,
+        fmt::format("cannot be converted: {}. To continue without it, {}{}", why,
+                    is_for_server_ ? "set the environment variable CONCLAVE_ETCD_IGNORE=" : "add --ignore ", name));
 }
 
 void Conversion::report_unused() {
@@ -124,6 +114,8 @@ void Conversion::report_unused() {
     const KnownSetting* const known = find_setting(name);
     if (!one.obstacle.empty()) {
       require_consent(name, one.obstacle);
+    } else if (known == nullptr && is_for_server_ && lower_case(one.spelling).starts_with("etcd_")) {
+      warn(name, "ignored, as in etcd 3.4 to 3.7, which has no such variable");  // Kubernetes sets ETCD_PORT, for one.
     } else if (known == nullptr) {
       require_consent(name, "etcd 3.4 to 3.7 has no such setting, and it may concern security");
     } else if (known->restricts_access) {
@@ -163,14 +155,15 @@ void Conversion::set_in_range(std::string_view key, int64_t value, std::string_v
 
 void Conversion::set_path(std::string_view key, const std::string& path, std::string_view name) {
   if (path.empty()) return;
-  if (!path.starts_with('/'))
+  if (!path.starts_with('/') && !is_for_server_)
     warn(name, fmt::format("the path is relative to etcd's working directory: check {}", key));
   set_text(key, path);
 }
 
-void Conversion::add_member(int64_t id, std::string_view name, const env::Address& peer) {
+void Conversion::add_member(int64_t id, std::string_view name, const env::Address& peer, bool is_voter) {
   section("cell") += fmt::format("\n[[cell.members]]  # {}\nid = {}\npeer = {}\n", printable(name), id,
                                  json_string(env::to_string(peer)));
+  if (!is_voter) section("cell") += "voter = false\n";
 }
 
 std::string Conversion::toml() const {

@@ -10,23 +10,19 @@
 #include <vector>
 
 #include "admin/etcd/convert/sources.h"
-#include "env/network.h"
+#include "wire/etcd/url.h"
 
 namespace conclave::cli::etcd_convert {
 
-struct Url {
-  env::Address address;
-  bool tls = false;
-
-  std::string text() const { return (tls ? "https://" : "http://") + env::to_string(address); }
-};
+using wire::etcd::Url;
 
 class Conversion {
  public:
-  // `ignored` names the settings whose loss the operator accepts.
-  Conversion(GivenSettings given, std::vector<std::string> ignored, settings::Problems* problems)
-      : given_(std::move(given)), ignored_(std::move(ignored)), problems_(problems) {}
+  // `ignored` names the settings whose loss the operator accepts. `is_for_server`: `conclave etcd server` converts.
+  Conversion(GivenSettings given, std::vector<std::string> ignored, bool is_for_server, settings::Problems* problems)
+      : given_(std::move(given)), ignored_(std::move(ignored)), is_for_server_(is_for_server), problems_(problems) {}
 
+  bool is_for_server() const { return is_for_server_; }
   // Returns a value without counting the setting as converted. It is empty if the setting is absent.
   std::string peek(std::string_view name) const;
   // Each of these counts the setting as converted, and reports a malformed value.
@@ -55,7 +51,7 @@ class Conversion {
   // Does nothing if the path is empty.
   void set_path(std::string_view key, const std::string& path, std::string_view name);
   // REQUIRES: all keys of the section `cell` have been set.
-  void add_member(int64_t id, std::string_view name, const env::Address& peer);
+  void add_member(int64_t id, std::string_view name, const env::Address& peer, bool is_voter = true);
   std::string toml() const;
 
  private:
@@ -64,6 +60,7 @@ class Conversion {
 
   const GivenSettings given_;
   const std::vector<std::string> ignored_;
+  const bool is_for_server_;
   settings::Problems* const problems_;
   std::set<std::string, std::less<>> used_;
   std::vector<std::pair<std::string, std::string>> sections_;  // each name with its lines

@@ -5,16 +5,11 @@
 #include <tuple>
 
 #include "admin/etcd/convert/parts.h"
+#include "base/printing/json.h"
 #include "wire/http/server.h"
 
 namespace conclave::cli::etcd_convert {
 namespace {
-
-// In Go, 0.0.0.0 includes IPv6, and localhost is one IPv4 address.
-std::string listen_host(const Url& url) {
-  const std::string& host = url.address.host;
-  return is_every_interface(host) ? "" : host == "localhost" ? "127.0.0.1" : host;
-}
 
 bool is_remote(const Url& url) {
   return !http::is_loopback(url.address.host);
@@ -36,23 +31,17 @@ void convert_advertised(Conversion& c, const std::vector<Url>& urls, const Url& 
   }
 }
 
-void convert_metrics(Conversion& c) {
+void convert_metrics(Conversion& c, bool clients_use_tls) {
   constexpr std::string_view kName = "listen-metrics-urls";
-  const std::vector<Url> urls = c.urls(kName);
-  const auto chosen =
-      std::ranges::max_element(urls, {}, [](const Url& url) { return std::tuple(!url.tls, is_remote(url)); });
-  for (const Url& url : urls) {
-    if (url.tls || &url != &*chosen) {
-      c.warn(kName,
-             url.text() +
-                 " is not converted: the metrics port has one address and no TLS. The client port serves /metrics too");
-      continue;
+  std::vector<std::string> urls;
+  for (const Url& url : c.urls(kName)) {
+    if (!url.tls || clients_use_tls) {
+      urls.push_back(url.text());
+    } else {
+      c.warn(kName, url.text() + " is not converted: it needs a client URL with https://");
     }
-    c.set_toml("http.exporter", "true");
-    c.set_text("http.exporter_address", listen_host(url));
-    c.set_number("http.exporter_port", url.address.port);
-    c.warn(kName, "this port serves only /metrics: send health checks to the client port");
   }
+  if (!urls.empty()) c.set_toml("etcd.metrics_urls", json_strings(urls));
 }
 
 }  // namespace
@@ -78,16 +67,13 @@ bool convert_listeners(Conversion& c, const OwnMember& self) {
   }
   c.set_number("etcd.port", chosen.address.port);
   c.set_text("etcd.address", hosts.contains("") ? "" : fmt::format("{}", fmt::join(hosts, ",")));
-  convert_advertised(c, advertised, chosen);
+  if (self.placement == nullptr) convert_advertised(c, advertised, chosen);
   c.set_toml("clients.address", R"("127.0.0.1"  # for ZooKeeper clients and administration commands)");
-  c.set_number("clients.port", kZooKeeperPort + self.place_on_host);
-  if (self.has_remote_peers) {
-    c.warn("clients.address",
-           "the ZooKeeper port listens on loopback, so `conclave status` cannot reach the other replicas: use `etcdctl "
-           "endpoint status --cluster`, or open the port");
-  }
+  c.set_number("clients.port",
+               self.placement != nullptr ? self.placement->admin_port : kZooKeeperPort + self.place_on_host);
+  c.set_toml("clients.local_administration", "true");
   c.set_toml("http.enabled", "false  # The console would show the keys to local users.");
-  convert_metrics(c);
+  convert_metrics(c, chosen.tls);
   return chosen.tls;
 }
 

@@ -31,6 +31,13 @@ void convert_versions_and_ciphers(Conversion& c) {
 
   std::vector<std::string> ciphers = settings::parse_list(c.text("cipher-suites"));
   if (ciphers.empty()) return;
+  std::erase_if(ciphers, [&](const std::string& cipher) {
+    const bool is_obsolete = cipher.contains("_3DES_") || cipher.contains("_RC4_");
+    if (is_obsolete) c.warn("cipher-suites", cipher + " is not converted: the cell has neither 3DES nor RC4");
+    return is_obsolete;
+  });
+  if (ciphers.empty())
+    return c.error("cipher-suites", "the cell has none of these suites, because they use 3DES or RC4");
   for (std::string& cipher : ciphers) {
     if (cipher.ends_with("_CHACHA20_POLY1305")) cipher += "_SHA256";  // Go also accepts this older name.
   }
@@ -41,7 +48,8 @@ void convert_versions_and_ciphers(Conversion& c) {
   if (versions[0] == "TLSv1.2") c.set_toml("tls.versions", json_strings({versions[1]}));
 }
 
-void convert_client_tls(Conversion& c) {
+// Returns whether clients need certificates.
+bool convert_client_tls(Conversion& c) {
   c.set_toml("etcd.tls", "true");
   const std::string_view why = c.boolean("auto-tls")
                                    ? "it is required, because the cell does not generate certificates (auto-tls)"
@@ -54,12 +62,11 @@ void convert_client_tls(Conversion& c) {
   const bool needs_certificates = names_users || !c.peek("trusted-ca-file").empty();
   c.set_text("tls.client_certificates", needs_certificates ? "need" : "none");
   convert_revocation(c, "tls.revocation", "client-crl-file");
-  if (!needs_certificates) return;
+  if (!needs_certificates) return false;
   require_file(c, "tls.authorities", "trusted-ca-file",
                "client-cert-auth requires it, because the cell does not use the system's CAs");
   if (names_users) c.set_toml("etcd.certificate_users", "true");
-  c.set_toml("login.required", "true  # Local users cannot store data through the ZooKeeper port.");
-  c.set_toml("login.schemes", R"(["x509"])");
+  return true;
 }
 
 void convert_peer_tls(Conversion& c) {
@@ -98,10 +105,18 @@ void convert_tokens(Conversion& c) {
 
 }  // namespace
 
-void convert_security(Conversion& c, bool clients_use_tls, bool peers_use_tls) {
-  if (clients_use_tls) convert_client_tls(c);
-  if (peers_use_tls) convert_peer_tls(c);
+void convert_security(Conversion& c, bool clients_use_tls, const OwnMember& self) {
+  const bool needs_certificates = clients_use_tls && convert_client_tls(c);
+  if (needs_certificates || self.placement != nullptr) {
+    c.set_toml("login.required", "true  # Local users cannot store data through the ZooKeeper port.");
+    c.set_toml("login.schemes", self.placement != nullptr ? R"(["super"])" : R"(["x509"])");
+  }
+  if (self.peers_use_tls) convert_peer_tls(c);
   convert_tokens(c);
+  // As in etcd, a cost that bcrypt does not have means the default.
+  const int64_t cost = c.number("bcrypt-cost");
+  c.set_in_range("etcd.bcrypt_cost", cost < 4 || cost > 31 ? 10 : cost, "bcrypt-cost");
+  c.set_toml("etcd.member_changes", "true");
   if (c.peek("host-whitelist") == "*") c.text("host-whitelist");
   if (!c.boolean("enable-grpc-gateway", true)) {
     c.require_consent("enable-grpc-gateway", "the client port always serves JSON too, with the same authentication");

@@ -8,8 +8,10 @@
 namespace conclave::cli::etcd_convert {
 namespace {
 
-// etcd's defaults are written out, because the network and the disks are known to work with them.
+// A converted file has etcd's defaults written out, because the network and the disks are known to work with them. The
+// server has no file from which an operator could remove them, so it keeps Conclave's unless a flag is given.
 void convert_timeouts(Conversion& c) {
+  if (c.is_for_server() && c.peek("heartbeat-interval").empty() && c.peek("election-timeout").empty()) return;
   const int64_t heartbeat = c.number("heartbeat-interval", 100), election = c.number("election-timeout", 1'000);
   if (heartbeat <= 0) return c.error("heartbeat-interval", "the value must be positive");
   if (election < 5 * heartbeat || election > 50'000) {
@@ -29,6 +31,7 @@ void convert_timeouts(Conversion& c) {
 void convert_limits(Conversion& c) {
   for (const auto& [name, key] : {std::pair("max-request-bytes", "etcd.request_bytes_max"),
                                   {"max-txn-ops", "etcd.txn_operations_max"},
+                                  {"max-learners", "etcd.learners_max"},
                                   {"snapshot-count", "storage.snapshot_every"}}) {
     if (const int64_t value = c.number(name); value != 0) c.set_in_range(key, value, name);
   }

@@ -7,6 +7,7 @@
 #include "base/checksum.h"
 #include "base/codec/base64.h"
 #include "frontend/etcd/core/tokens.h"
+#include "security/login/bcrypt.h"
 
 namespace conclave::frontend::etcd {
 namespace {
@@ -138,7 +139,11 @@ void AuthCalls::hash_and_change(const CallPtr& call, keys::UsersChange change, s
   const auto hash = std::make_shared<Result<std::string>>();
   context.password_worker->submit(
       [hash, password = std::move(password), salt = context.entropy.bytes(login::PasswordHash::kSaltBytes),
-       cost = context.password_cost] {
+       cost = context.password_cost, bcrypt_cost = static_cast<int>(cell_.settings().bcrypt_cost)] {
+        if (auto bcrypt = bcrypt_cost == 0 ? std::nullopt : login::bcrypt_hash(password, salt, bcrypt_cost)) {
+          *hash = *std::move(bcrypt);
+          return;
+        }
         const auto made = login::PasswordHash::make(password, salt, cost);
         *hash = made ? Result<std::string>(made->text()) : std::unexpected(made.error());
       },

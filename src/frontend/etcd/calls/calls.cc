@@ -25,6 +25,8 @@ void call_handler(Part& part, const CallPtr& call, Request&& request, size_t byt
 CallPtr Calls::begin(Carrier& carrier, Call::Start start, const Origin& origin, std::string_view token) {
   const Context& context = cell_.context();
   start.address = origin.address;
+  start.is_import = token.starts_with(api::kImportTokenPrefix);
+  if (start.is_import) token.remove_prefix(api::kImportTokenPrefix.size());
   if (!token.empty()) {
     start.caller = tokens_.use(context.replica.state().cell_secret(), token, context.clock.wall_ms());
   } else if (!origin.user.empty()) {
@@ -53,7 +55,7 @@ void Calls::on_request(const CallPtr& call, BytesView request) {
   }
   call->was_logged_in |= call->start().is_certified;
   if (method != Method::watch && !describes_replica(method)) {
-    if (const api::Status why = cell_.why_unreadable(); !why.ok()) return call->finish(why);
+    if (const api::Status why = cell_.why_refused(*call); !why.ok()) return call->finish(why);
   }
   dispatch(call, request);
 }

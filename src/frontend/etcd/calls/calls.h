@@ -11,6 +11,7 @@
 #include "frontend/etcd/calls/lock_calls.h"
 #include "frontend/etcd/calls/throttle.h"
 #include "frontend/etcd/core/tokens.h"
+#include "frontend/etcd/members/member_calls.h"
 #include "frontend/etcd/watches/watches.h"
 
 namespace conclave::frontend::etcd {
@@ -40,6 +41,7 @@ class Calls {
   Cell& cell() const { return cell_; }
   bool is_full() const { return cluster_.is_full(); }
   const ClusterCalls& cluster() const { return cluster_; }
+  MemberCalls& members() { return members_; }
   size_t long_answers() const { return long_answers_.size(); }
   uint64_t requests() const { return requests_; }
 
@@ -55,6 +57,7 @@ class Calls {
   KvCalls kv_{cell_, long_answers_};
   LeaseCalls leases_{cell_, long_answers_};
   ClusterCalls cluster_{cell_, long_answers_};
+  MemberCalls members_{cell_};
   AuthCalls auth_{cell_};
   LockCalls locks_{{cell_, kv_, leases_, watches_}};
   Throttle throttle_{cell_};

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <fmt/format.h>
 
-#include "base/server_number.h"
 #include "frontend/etcd/calls/snapshot.h"
+#include "frontend/etcd/core/members.h"
 #include "state/keys/read/scan.h"
 
 namespace conclave::frontend::etcd {
@@ -12,14 +12,6 @@ namespace {
 
 std::string_view alternative_to(api::Method method) {
   switch (method) {
-    case api::Method::member_add:
-      return "use `conclave member add 'ID=HOST:2888;HOST:2181'`, with --observer for a learner";
-    case api::Method::member_promote:
-      return "use `conclave member promote ID`";
-    case api::Method::member_remove:
-      return "use `conclave member remove ID`";
-    case api::Method::member_update:
-      return "use `conclave member replace ID 'ID=HOST:2888;HOST:2181'`";
     case api::Method::alarm:
       return "alarms depend on memory use and cannot be set manually";
     case api::Method::downgrade:
@@ -35,26 +27,6 @@ uint64_t alarm_margin(uint64_t state_bytes_max) {
 }
 
 }  // namespace
-
-void ClusterCalls::member_list(const CallPtr& call, const api::MemberListRequest& request) {
-  if (!request.linearizable) return send_members(*call);
-  cell_.after_sync(call, 0, [this, raw = call.get()] { send_members(*raw); });
-}
-
-void ClusterCalls::send_members(Call& call) const {
-  api::MemberListResponse response{.header = cell_.header(0)};
-  const auto& urls = cell_.keyspace().urls();
-  const std::string scheme = cell_.settings().peers_use_tls ? "https://" : "http://";  // clients accept no other
-  for (const replica::PeerStatus& peer : cell_.context().replica.status().peers) {
-    api::Member member{.id = peer.id.value, .name = name_of(peer.id), .is_learner = !peer.voter || peer.has_lost_disk};
-    if (peer.peer_address.port != 0) member.peer_urls.push_back(scheme + env::to_string(peer.peer_address));
-    if (const auto url = urls.find(peer.id.value); url != urls.end() && !peer.witness) {
-      member.client_urls.push_back(url->second);
-    }
-    response.members.push_back(std::move(member));
-  }
-  call.reply(response);
-}
 
 bool ClusterCalls::is_full() const {
   const Context& context = cell_.context();
@@ -80,17 +52,23 @@ std::optional<uint64_t> ClusterCalls::quota_bytes() const {
 void ClusterCalls::status(const CallPtr& call) const {
   const replica::Status replica = cell_.context().replica.status();
   const auto bytes = static_cast<int64_t>(database_bytes());
+  uint64_t leader = replica.master.value;
+  bool is_learner = replica.standing == replica::Standing::observer;
+  for (const Member& member : members_of(cell_.context().replica)) {
+    if (member.replica.id == replica.master) leader = member.id;
+    if (member.replica.id == replica.self && member.awaits_vote) is_learner = false;
+  }
   api::StatusResponse response{.header = cell_.header(),
                                .version = std::string(kEtcdVersion),
                                .db_size = bytes,
-                               .leader = replica.master.value,
+                               .leader = leader,
                                .raft_index = replica.committed.value,
                                .raft_term = cell_.header().raft_term,
                                .raft_applied_index = replica.applied.value,
                                .db_size_in_use = bytes,
-                               .is_learner = replica.standing == replica::Standing::observer};
+                               .is_learner = is_learner};
   if (const api::Status why = cell_.why_unhealthy(); !why.ok()) response.errors.push_back(why.text);
-  if (is_full()) response.errors.push_back(fmt::format("memberID:{} alarm:NOSPACE ", replica.self.value));
+  if (is_full()) response.errors.push_back(fmt::format("memberID:{} alarm:NOSPACE ", response.header.member_id));
   call->reply(response);
 }
 
@@ -136,8 +114,11 @@ void ClusterCalls::move_leader(const CallPtr& call, const api::MoveLeaderRequest
   if (!cell_.admits(*call, true)) return;
   const replica::Status status = context.replica.status();
   if (status.master != status.self) return call->finish(api::Trouble::not_leader);
-  const ReplicaId to(static_cast<uint8_t>(request.target_id));
-  const bool is_replica = to.value == request.target_id;
+  ReplicaId to(static_cast<uint8_t>(request.target_id));
+  bool is_replica = to.value == request.target_id && cell_.settings().member_id == 0;
+  for (const Member& member : members_of(context.replica)) {
+    if (member.id == request.target_id) to = member.replica.id, is_replica = true;
+  }
   if (!is_replica || (to != context.replica.id() && (!context.hand_over || !context.hand_over(to)))) {
     return call->finish(api::Trouble::bad_transferee);
   }
@@ -164,6 +145,24 @@ void ClusterCalls::wait_for_master(const CallPtr& call, ReplicaId target, Instan
 
 void ClusterCalls::snapshot(const CallPtr& call) {
   send_snapshot(cell_, long_answers_, call);
+}
+
+void ClusterCalls::import_step(const CallPtr& call, const api::ImportStepRequest& request) {
+  if (!cell_.admits(*call, true)) return;
+  const auto reply = [this, call] {
+    const Context& context = cell_.context();
+    const uint64_t limit = context.state_bytes_max();
+    const uint64_t of_tree = context.replica.state().memory_bytes() - cell_.keyspace().memory_bytes();
+    call->reply(
+        api::ImportStepResponse{cell_.header(), limit - std::min(limit, of_tree), context.is_limited_by_disk()});
+  };
+  if (request.step != api::ImportStep::begin && request.step != api::ImportStep::end) return reply();
+  const keys::AnnounceRequest closure{
+      keys::kClosureMember, std::string(request.step == api::ImportStep::begin ? keys::kClosedForImport : "")};
+  cell_.ask(encode(keys::Request{keys::Caller::cell(), closure}), [call, reply](const Cell::Answer& answer) {
+    const api::Status status = status_of(answer);
+    status.ok() ? reply() : call->finish(status);
+  });
 }
 
 void ClusterCalls::refuse(const CallPtr& call) const {

@@ -1,4 +1,4 @@
-// Members, status and maintenance, as far as they have a meaning here. Loop thread only.
+// Status and maintenance, as far as they have a meaning here. Loop thread only.
 #pragma once
 
 #include <optional>
@@ -18,7 +18,6 @@ class ClusterCalls {
  public:
   ClusterCalls(Cell& cell, LongAnswers& long_answers) : cell_(cell), long_answers_(long_answers) {}
 
-  void member_list(const CallPtr& call, const api::MemberListRequest& request);
   void status(const CallPtr& call) const;
   void alarm(const CallPtr& call, const api::AlarmRequest& request) const;
   void defragment(const CallPtr& call) const;
@@ -26,7 +25,9 @@ class ClusterCalls {
   void hash_all(const CallPtr& call) { hash(call, {}); }
   void hash(const CallPtr& call, const api::RevisionRequest& request);
   void move_leader(const CallPtr& call, const api::MoveLeaderRequest& request);
-  // Says which command does it.
+  // Closes the keyspace for an import, or opens it again.
+  void import_step(const CallPtr& call, const api::ImportStepRequest& request);
+  // Says why Conclave does not have the call.
   void refuse(const CallPtr& call) const;
 
   // Puts of some size are refused now.
@@ -36,7 +37,6 @@ class ClusterCalls {
   std::optional<uint64_t> quota_bytes() const;
 
  private:
-  void send_members(Call& call) const;
   void wait_for_master(const CallPtr& call, ReplicaId target, Instant started);
 
   Cell& cell_;

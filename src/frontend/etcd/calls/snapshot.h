@@ -1,5 +1,5 @@
 // Sends the keys and leases of this replica as a snapshot file that etcd can restore
-// (docs/internals/formats/etcd_snapshot.md). Loop thread only.
+// (docs/internals/formats/etcd_files.md). Loop thread only.
 #pragma once
 
 #include "frontend/etcd/calls/long_answers.h"

@@ -79,7 +79,7 @@ void Throttle::drain(QueueId id) {
     memory_.remove(due.bytes());
     tenants::Tenant& tenant = *due.demand.tenant;
     if (!std::exchange(queue.turn, std::nullopt)) refuse(*due.call, tenant);
-    if (const api::Status why = cell_.why_unreadable(); !why.ok()) due.call->finish(why);
+    if (const api::Status why = cell_.why_refused(*due.call); !why.ok()) due.call->finish(why);
     if (!due.call->is_open()) continue;
     tenant.usage.operations += due.demand.operations;
     tenant.usage.traffic_bytes += due.demand.bytes;

@@ -61,6 +61,7 @@ class Call {
     bool is_certified = false;                    // a client certificate has named the caller
     bool is_internal = false;                     // this replica makes it on behalf of another call
     tenants::Tenant* tenant_of_events = nullptr;  // for an internal watch
+    bool is_import = false;                       // `conclave etcd import` makes it
   };
 
   // `metrics` must exist for as long as the call is open.

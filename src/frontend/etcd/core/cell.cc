@@ -30,16 +30,31 @@ Cell::Answer answer_of(const replica::Reply& reply) {
 keys::Header Cell::header(int64_t revision) const {
   const replica::ReplicaPort& replica = context_.replica;
   return {.cluster_id = replica.cell().value,
-          .member_id = replica.id().value,
+          .member_id = settings_.member_id != 0 ? settings_.member_id : replica.id().value,
           .revision = revision,
           .raft_term = replica.state().last_zxid().epoch().value};
 }
 
-api::Status Cell::why_unreadable() const {
+api::Status Cell::why_absent() const {
   const bool is_open = keyspace().is_open();
   if (context_.replica.healing() || (!is_open && !context_.replica.serving()))
     return status_of(api::Trouble::no_leader);
+  if (closure() == keys::Closure::rollback) return status_of(api::Trouble::stopped);
   return is_open ? api::Status() : api::status_of(keys::Code::not_open);
+}
+
+api::Status Cell::why_unreadable() const {
+  if (api::Status why = why_absent(); !why.ok()) return why;
+  if (closure() == keys::Closure::import) return status_of(api::Trouble::importing);
+  // An import always leaves a higher revision.
+  return settings_.awaits_import && keyspace().revision() == 1 ? status_of(api::Trouble::awaits_import) : api::Status();
+}
+
+api::Status Cell::why_refused(const Call& call) const {
+  const api::Service service = row_of(call.method()).service;
+  const bool is_management =
+      service == api::Service::auth || service == api::Service::members || call.method() == api::Method::import_step;
+  return is_management || call.start().is_import ? why_absent() : why_unreadable();
 }
 
 api::Status Cell::why_unavailable() const {
@@ -151,7 +166,7 @@ void Cell::sync_gathered() {
       const size_t bytes = waiting.bytes;
       run_soon(bytes, [this, one = std::move(waiting), holds = reply.outcome.code == state::Code::ok]() mutable {
         release(one.bytes);
-        const api::Status status = holds ? why_unreadable() : status_of(api::Trouble::timed_out);
+        const api::Status status = holds ? why_refused(*one.call) : status_of(api::Trouble::timed_out);
         if (!status.ok()) one.call->finish(status);
         if (one.call->is_open()) one.then();
       });

@@ -19,6 +19,7 @@
 #include "frontend/etcd/core/context.h"
 #include "frontend/etcd/settings.h"
 #include "state/keys/keyspace.h"
+#include "state/keys/planner/closure.h"
 
 namespace conclave::frontend::etcd {
 
@@ -49,6 +50,9 @@ class Cell {
   keys::Header header() const { return header(keyspace().revision()); }
   // Why the local keyspace must not be read, however old it may be; ok: it may.
   api::Status why_unreadable() const;
+  // The same for one call. During an import, the importing command and the management of the cluster are served.
+  api::Status why_refused(const Call& call) const;
+  keys::Closure closure() const { return keys::closure_of(keyspace().urls()); }
   // Likewise for what needs the master.
   api::Status why_unavailable() const;
   // The answer to health checks. It also fails if the replica serves, but should get no new clients.
@@ -104,6 +108,7 @@ class Cell {
     Done done;
   };
 
+  api::Status why_absent() const;
   bool has_room_for(size_t bytes) const;
   // Counts a request as in flight, or returns why it is refused.
   api::Status take(size_t bytes);

@@ -31,6 +31,8 @@ struct Context {
   // Returns the text of health::readiness_of() if the replica is not ready, and otherwise an empty text.
   std::function<std::string()> why_not_ready = [] { return std::string(); };
   const tenants::Tenants* tenants = nullptr;  // null without a tenants file
+  // Returns whether state_bytes_max() follows from the free disk space rather than the memory.
+  std::function<bool()> is_limited_by_disk = [] { return false; };
 };
 
 }  // namespace conclave::frontend::etcd

@@ -255,6 +255,10 @@ void ruok(const ServerView&, Bytes* out) {
 }
 
 void cell(const ServerView& view, Bytes* out) {
+  if (view.argument.starts_with(conclave::wire::admin::kPeersArgument) && view.hub.settings.peer_reports) {
+    *out += view.hub.settings.peer_reports();
+    return;
+  }
   write_cell(view, out);
   if (!view.argument.starts_with(conclave::wire::admin::kStatusArgument) || !view.hub.settings.status) return;
   *out += fmt::format("{}{}\n", conclave::wire::admin::kStatusLabel, view.hub.settings.status());

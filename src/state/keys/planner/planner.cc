@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/plant.h"
+#include "state/keys/planner/closure.h"
 #include "state/keys/rules.h"
 
 namespace conclave::keys {
@@ -19,9 +20,18 @@ bool fits_revision(const KeyValue& kv, int64_t revision) {
          kv.mod_revision <= revision && kv.version > 0 && kv.version <= revision;
 }
 
+bool may_follow_seal(const Request::Body& body) {
+  const auto* const announce = std::get_if<AnnounceRequest>(&body);
+  return announce != nullptr ? announce->member != kClosureMember : std::holds_alternative<RestoreRequest>(body);
+}
+
 }  // namespace
 
-Planner::Planner(const Keyspace& keyspace) : keyspace_(keyspace), overlay_(keyspace), open_(keyspace.is_open()) {
+Planner::Planner(const Keyspace& keyspace)
+    : keyspace_(keyspace),
+      overlay_(keyspace),
+      open_(keyspace.is_open()),
+      is_sealed_(closure_of(keyspace.urls()) == Closure::rollback) {
   for (const auto& [lease, seconds] : keyspace.checkpoints()) checkpointed_.insert(checkpointed_.end(), lease);
 }
 
@@ -29,6 +39,7 @@ std::expected<Planner::Plan, Verdict> Planner::plan(const Request& request, cons
   is_unfinished_ = false;
   exceeded_quota_ = {};
   if (!open_ && !std::holds_alternative<AnnounceRequest>(request.body)) return refuse(Code::not_open);
+  if (is_sealed_ && !may_follow_seal(request.body)) return refuse(Code::not_open);
   if (const Code code = overlay_.users().admit(request.caller); code != Code::ok) return refuse(code);
   caller_ = &request.caller;
   context_ = context;
@@ -268,6 +279,7 @@ Planner::Planned Planner::plan(const UsersChange& change) {
 Planner::Planned Planner::plan(const AnnounceRequest& announce) {
   if (!caller_->is_cell) return refuse(Code::permission_denied);
   open_ = true;
+  if (announce.member == kClosureMember) is_sealed_ = closure_in(announce.url) == Closure::rollback;
   return announce;
 }
 
@@ -298,6 +310,7 @@ Planner::Planned Planner::plan(const ImportRequest& import) {
 
 Planner::Planned Planner::plan(const RestoreRequest& restore) {
   if (!caller_->is_cell) return refuse(Code::permission_denied);
+  is_sealed_ = false;
   const int64_t leap = std::max(overlay_.revision() + kRestoreLeap, restore.revision);
   return continue_at(CONCLAVE_PLANT(restore_repeats_revisions) ? overlay_.revision() + 1 : leap);
 }

@@ -84,6 +84,7 @@ class Planner {
   QuotaLedger ledger_{keyspace_};
   absl::btree_set<int64_t> checkpointed_;  // the leases that have a checkpoint, once all facts are applied
   bool open_;
+  bool is_sealed_;  // for a rollback to etcd (closure.h)
   std::optional<Searches> unfinished_;
   // Of the request at hand.
   const Caller* caller_ = nullptr;
