@@ -56,7 +56,9 @@ conclave_command(migrate admin/migrate MAIN "move from Apache ZooKeeper to Concl
 conclave_command("migrate join" services/ensemble MAIN "run one server of a working ensemble of Apache ZooKeeper")
 
 set(group "Run services beside a cell")
-conclave_command(etcd admin/etcd PROGRAM "import the data or configuration of etcd, or relay the etcd v3 API")
+conclave_command(etcd admin/etcd PROGRAM "run in place of etcd, or import its data and configuration")
+conclave_command("etcd server" services/etcd PROGRAM "run a replica with the flags and the data directory of etcd")
+conclave_command("etcd rollback" services/etcd PROGRAM "stop such a cell, and write its keys back for etcd")
 conclave_command("etcd convert" admin/etcd/convert PROGRAM "convert the configuration of an etcd member for a replica")
 conclave_command("etcd grpc" services/relay PROGRAM "relay the etcd v3 API of one replica, with separate TLS settings")
 conclave_command(gateway services/gateway APART "serve the lock service over gRPC" IF HAS_GATEWAY)

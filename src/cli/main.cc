@@ -165,7 +165,20 @@ bool has_lost_output() {
   return poll(&output, 1, 0) == 0;  // It reports only that either end is closed.
 }
 
+// Called as `etcd`, the program is `conclave etcd server`. That command takes etcd's flags without "--" before them.
+bool is_called_as_etcd(char** argv) {
+  const std::string_view path = argv[0];
+  return path == "etcd" || path.ends_with("/etcd");
+}
+
+void separate_etcd_flags(Words* words) {
+  if (words->size() < 3 || (*words)[0] != "etcd" || (*words)[1] != "server") return;
+  const bool asks_for_help = words->size() == 3 && (words->back() == "--help" || words->back() == "-h");
+  if (!asks_for_help && std::ranges::count(*words, "--") == 0) words->insert(words->begin() + 2, "--");
+}
+
 int run_program(Words words, char** argv) {
+  if (is_called_as_etcd(argv)) words.insert(words.begin(), {"etcd", "server"});
   if (words.size() == 2 && words[0] == kCompleteWord) return complete(words[1], argv);
   if (words.size() == 2 && words[0] == kManualWord) return write_manual(describe_program(declare_program()), words[1]);
   if (words.size() == 1 && words[0] == kExamplesWord) return examples_parse(describe(declare_program()), "") ? 0 : 1;
@@ -187,6 +200,7 @@ int run_program(Words words, char** argv) {
   take_own_name();
   if (const TableRow* row = find_row(name); row != nullptr && row->declare == nullptr)
     return become_program(*row, argv);
+  separate_etcd_flags(&words);
   signal(SIGPIPE, SIG_IGN);  // a closed pipe or socket must fail the write, not end the program
   exit_cleanly_if_output_fails();
   return run_command(name, words);

@@ -1,0 +1,102 @@
+#include "services/etcd/directory.h"
+
+#include <algorithm>
+#include <fmt/format.h>
+
+#include "env/whole_file.h"
+#include "os/files/files.h"
+#include "os/read_file.h"
+#include "server/replica/zookeeper_data.h"
+
+namespace conclave::takeover {
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr const char* kReplicaFolder = "conclave";
+constexpr const char* kRolledBackFile = "ROLLED_BACK";
+
+std::unexpected<Error> failure(const fs::path& path, const std::error_code& error) {
+  return fail(ErrorKind::io, fmt::format("{}: {}", path.string(), error.message()));
+}
+
+}  // namespace
+
+Directory::Directory(const std::string& data_dir, const std::string& wal_dir) {
+  const fs::path member = fs::path(data_dir) / "member";
+  snap_ = member / "snap";
+  wal_ = wal_dir.empty() ? member / "wal" : fs::path(wal_dir);
+  replica_ = member / kReplicaFolder;
+  if (!wal_dir.empty()) journal_ = wal_ / kReplicaFolder;
+}
+
+Result<std::vector<fs::path>> Directory::wal_files() const {
+  std::vector<fs::path> files;
+  std::error_code error;
+  for (fs::directory_iterator at(wal_, error), end; !error && at != end; at.increment(error)) {
+    if (at->path().extension() == ".wal" && at->path().filename() != kFenceFile) files.push_back(at->path());
+  }
+  if (error && error != std::errc::no_such_file_or_directory) return failure(wal_, error);
+  std::ranges::sort(files);
+  return files;
+}
+
+bool Directory::has_replica_data() const {
+  server::ReplicaSettings settings;
+  settings.data_directory = replica_;
+  settings.journal_directory = journal_;
+  return server::has_cell_data(settings);
+}
+
+// The mark of a rollback goes last, so that a crash leaves no files without it.
+Result<> Directory::remove_replica_data() const {
+  for (const fs::path& folder : {journal_, replica_}) {
+    std::error_code error;
+    if (!fs::exists(folder, error)) continue;
+    const auto files = os::Files::open_directory(folder);
+    if (!files) return std::unexpected(files.error());
+    if (auto locked = (*files)->lock(); !locked) return locked;
+    for (const char* const name : {"snapshots", "journal", "journal.new", "peer_progress", kRolledBackFile}) {
+      if (fs::remove_all(folder / name, error); error) return failure(folder / name, error);
+      if (auto synced = (*files)->sync_directory(""); !synced) return synced;
+    }
+  }
+  return {};
+}
+
+Result<std::optional<Record>> Directory::read_record() const {
+  const fs::path path = wal_ / kFenceFile;
+  std::error_code error;
+  if (!fs::exists(path, error)) return error ? failure(path, error) : Result<std::optional<Record>>();
+  const auto bytes = os::read_whole_file(path);
+  if (!bytes) return fail(ErrorKind::io, fmt::format("{} {}", path.string(), bytes.error().message));
+  if (auto record = decode_record(*bytes)) return record;
+  return fail(ErrorKind::corrupt, path.string() +
+                                      " is damaged, or was written by a later release: remove this member, and add it "
+                                      "again with an empty data directory");
+}
+
+Result<> Directory::write_record(const Record& record) const {
+  return write_file(wal_ / kFenceFile, encode(record));
+}
+
+Result<> Directory::remove_fence() const {
+  if (auto marked = write_file(replica_ / kRolledBackFile, ""); !marked) return marked;
+  const auto files = os::Files::open_directory(wal_);
+  if (!files) return std::unexpected(files.error());
+  std::error_code error;
+  if (fs::remove(wal_ / kFenceFile, error); error) return failure(wal_ / kFenceFile, error);
+  return (*files)->sync_directory("");
+}
+
+bool Directory::was_rolled_back() const {
+  std::error_code ignored;
+  return fs::exists(replica_ / kRolledBackFile, ignored);
+}
+
+Result<> write_file(const fs::path& path, BytesView bytes) {
+  const auto files = os::Files::open_directory(path.parent_path());
+  return files ? env::write_whole(**files, path.filename().string(), bytes) : std::unexpected(files.error());
+}
+
+}  // namespace conclave::takeover
