@@ -312,7 +312,7 @@ class Etcd(Service):
         until(lambda: change(f"remove {member:x}"), "etcd removes the member")
 
     def move_to_cell(self):
-        """Imports the keys into a new cell as docs/migrate/from-etcd.md says, stops etcd, and returns the cell."""
+        """Imports the keys into a new cell as docs/migrate/etcd-import.md says, stops etcd, and returns the cell."""
         cell = Cell(self.directory, self.network, self.secrets, self.setup, (4, 5, 6))
         with contextlib.ExitStack() as on_failure:
             on_failure.callback(cell.close)

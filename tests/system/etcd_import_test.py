@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""`conclave etcd import` from Debian's etcd into a cell, as docs/migrate/from-etcd.md tells it.
+"""`conclave etcd import` from Debian's etcd into a cell, as docs/migrate/etcd-import.md tells it.
 
     etcd_import_test.py [--only NAME] [--long]
 
