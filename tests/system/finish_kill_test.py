@@ -21,33 +21,8 @@ from harness.cases import expect, options, run_cases
 from harness.cell import conclave_binary, wait_for
 from harness.ensemble_load import DEADLINE_S, Writer
 from harness.mixed_ensemble import MixedEnsemble
+from harness.step_killer import build_killer
 
-# The file `kill-at` in the working directory has the number of a step, counted from the first that concerns the fence
-# or the rollback. The process removes the file before it dies.
-KILLER = r"""
-#define _GNU_SOURCE
-#include <dlfcn.h>
-#include <signal.h>
-#include <stdio.h>
-#include <string.h>
-#include <unistd.h>
-static _Atomic int steps;
-static void step(const char* name) {
-  if (steps == 0 && !strstr(name, "fence") && !strstr(name, "rollback")) return;
-  const int now = ++steps;
-  int at = 0;
-  FILE* file = fopen("kill-at", "r");
-  if (!file) return;
-  if (fscanf(file, "%d", &at) == 1 && at == now && unlink("kill-at") == 0) kill(getpid(), SIGKILL);
-  fclose(file);
-}
-#define AROUND(call, ...) \
-  step(from); \
-  const int result = ((__typeof__(&call))dlsym(RTLD_NEXT, #call))(__VA_ARGS__); \
-  return step(from), result
-int renameat(int a, const char* from, int b, const char* to) { AROUND(renameat, a, from, b, to); }
-int rename(const char* from, const char* to) { AROUND(rename, from, to); }
-"""
 STEPS = 12  # Six files take effect until the first snapshot: the fence twice, the identity twice, and the journal.
 FENCE = "version-2/log.7fffffffffffffff"
 
@@ -55,9 +30,7 @@ FENCE = "version-2/log.7fffffffffffffff"
 @contextlib.contextmanager
 def loaded_ensemble():
     with MixedEnsemble(conclave=(1, 2, 3)) as ensemble:
-        library = ensemble.directory / "killer.so"
-        subprocess.run(["cc", "-shared", "-fPIC", "-xc", "-", "-o", library], input=KILLER, text=True, check=True)
-        ensemble.variables["LD_PRELOAD"] = str(library)
+        ensemble.variables["LD_PRELOAD"] = build_killer(ensemble.directory, "fence", "rollback")
         ensemble.begin_without_zookeeper()
         writer = Writer(ensemble.hosts(), timeout_s=20)
         writer.client.create("/held", ephemeral=True)
