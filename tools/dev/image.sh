@@ -1,4 +1,4 @@
-# ./dev image: the container image, with the programs of `./dev release`, in build/image; its tests; the plain manifests.
+# ./dev image: the container images, with the programs of `./dev release`, in build/image; its tests; the plain manifests.
 
 # Debian 12 has none of them. conda-forge has, under these names.
 declare -A KUBERNETES_PACKAGES=([helm]=kubernetes-helm [kubectl]=kubernetes-client [kubelet]=kubernetes-server
@@ -19,7 +19,7 @@ need_programs() {
 
 build_image() {
   setup_groups image && build_optimized && phase "image" as_root "$PYTHON" -B "$ROOT/tools/image/conclave_image.py" \
-    "$ROOT/build/archive" "$ROOT/build/image/conclave.tar"
+    "$ROOT/build/archive" "$ROOT/build/image"
 }
 
 cmd_image() {

@@ -32,6 +32,8 @@ class Image:
     owned: Sequence[str] = ()  # directories that only the user can enter
     health: Sequence[str] = ()
     ports: Sequence[int] = ()
+    runs_as_root: bool = False
+    variables: Sequence[str] = ()  # NAME=VALUE
     labels: dict[str, str] = field(default_factory=dict)
     finish: Callable[[pathlib.Path], None] = lambda root: None
 
@@ -125,7 +127,9 @@ def build(image: Image, archive: pathlib.Path) -> None:
         output_of("umoci", "init", f"--layout={layout}")
         output_of("umoci", "new", tagged)
         output_of("umoci", "insert", tagged, root, "/")
-        output_of("umoci", "config", tagged, f"--config.user={USER}:{USER}", "--config.env=PATH=/usr/bin:/bin",
+        user = 0 if image.runs_as_root else USER
+        output_of("umoci", "config", tagged, f"--config.user={user}:{user}",
+                  *(f"--config.env={one}" for one in ("PATH=/usr/local/bin:/usr/bin:/bin", *image.variables)),
                   *(f"--config.entrypoint={word}" for word in image.entrypoint),
                   *(f"--config.cmd={word}" for word in image.command),
                   *(f"--config.exposedports={port}/tcp" for port in image.ports),
