@@ -62,11 +62,14 @@ class Kubernetes(Application):
             flags |= {"event-ttl": "2s", "lease-reuse-duration-seconds": 1, "etcd-compaction-interval": "15s"}
         self.spawn("api", self.install() / "kube-apiserver", *(f"--{flag}={value}" for flag, value in flags.items()))
         self.until(self.is_ready, "the API server is ready")
+        self.watch()
+
+    def watch(self):
         listed = self.maps("work")
         self.watched = listed["items"]
         watch = f"{URL}{MAPS}?labelSelector=work&watch=1&resourceVersion={listed['metadata']['resourceVersion']}"
         self.events = urllib.request.urlopen(urllib.request.Request(watch, headers=LOGIN), timeout=DEADLINE_S,
-                                             context=secrets.context)
+                                             context=self.service.secrets.context)
 
     def attempt(self, path, body=None, method=None):
         return fetch(URL + path, body and json.dumps(body), method, LOGIN, self.service.secrets.context)
@@ -93,9 +96,14 @@ class Kubernetes(Application):
         return list(map(int, names_in(self.maps("work")["items"])))
 
     def check(self):
+        self.check_watch()
+
+    def check_watch(self, may_end=False):
         listed = sorted(self.maps("work")["items"], key=lambda one: int(one["metadata"]["resourceVersion"]))
         for name in names_in(listed[len(self.watched):]):
             event = json.loads(self.events.readline() or "{}")
+            if may_end and (not event or event["object"].get("code") == 410):
+                return
             expect(event.get("type") == "ADDED" and names_in([event["object"]]) == [name],
                    f"the watch reports {event or 'its end'} instead of {name}")
         self.watched = listed

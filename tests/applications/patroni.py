@@ -25,6 +25,7 @@ OWNER = "nobody"  # PostgreSQL refuses to run as root.
 VARIABLES = {"PYTHONPATH": str(SERVERS / "usr/lib/python3/dist-packages")}
 TOKEN_S = 20
 REQUEST_FAILED = "ERROR: (Request to server|Failed to get list of machines|watchprefix failed)"
+STOPPED = "Connection (refused|reset|broken|aborted)|RemoteDisconnected|ECONNRESET|EOF"
 
 
 class Patroni(Application):
@@ -188,8 +189,7 @@ class PatroniOnEtcd(Patroni):
                  Scenario("import failover-imported hang-each kill-all switchover cut-off", security="secure")]
     expected = [
         Expected(f"{REQUEST_FAILED}.*timed out", "The replica does not respond.", "hang hang-each old-token cut-off"),
-        Expected(f"{REQUEST_FAILED}.*(Connection (refused|reset|broken|aborted)|RemoteDisconnected|ECONNRESET|EOF)",
-                 "The replica has stopped.", "kill kill-all replace upgrade"),
+        Expected(f"{REQUEST_FAILED}.*({STOPPED})", "The replica has stopped.", "kill kill-all replace upgrade"),
         Expected("watchprefix failed.*InvalidChunkLength", "Patroni closes its own watch when it changes servers."),
         Expected("watchprefix failed.*etcdserver: server stopped", "The replica is shutting down.", "replace upgrade"),
         Expected("watchprefix failed.*user name is empty",
