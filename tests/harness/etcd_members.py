@@ -15,6 +15,7 @@ import itertools
 import json
 import os
 import pathlib
+import re
 import shutil
 import ssl
 import subprocess
@@ -230,6 +231,15 @@ class Cluster:
     def followers(self):
         leader = self.leader()
         return [member for member in self.members if member is not leader]
+
+    def wait_connected(self, member):
+        """Waits until `conclave status` reaches the master and all followers through this member."""
+        def roles():
+            rows = member.conclave("status", code=None).splitlines()[:1 + len(self.members)]
+            return sorted(re.findall(r"\b(master|follower)\b", "\n".join(rows)))
+
+        wait_for(lambda: roles() == ["follower"] * (len(self.members) - 1) + ["master"], DEADLINE_S,
+                 lambda: member.conclave("status", code=None), 0.1)
 
     def log_in(self, name, password):
         for member in self.members:

@@ -27,9 +27,9 @@ LATE_DATABASE = {"backend-batch-interval": "1h"}
 
 
 @contextlib.contextmanager
-def loaded_cluster(etcd=ETCD_35, settings=None, pause_s=0.05):
+def loaded_cluster(program=ETCD_35, settings=None, pause_s=0.05):
     with Cluster(settings=settings) as cluster:
-        cluster.begin(etcd)
+        cluster.begin(program)
         with Load(cluster, pause_s) as load:
             load.wait()
             yield cluster, load
@@ -93,6 +93,7 @@ def kill_rollback(step, victims):
         cluster.start(CONCLAVE)
         load.wait()
         leader, asked = cluster.leader(), cluster.followers()[0]
+        cluster.wait_connected(asked)
         chosen = {"the master": [leader], "the command's member": [asked], "all": cluster.members}[victims]
         with contextlib.ExitStack() as stack, killed_at(cluster, chosen, step):
             command = stack.enter_context(subprocess.Popen(child([conclave_binary(), *asked.rollback_arguments()]),
@@ -101,15 +102,33 @@ def kill_rollback(step, victims):
         for member in chosen:
             if member.is_fenced():
                 expect_etcd_refuses(member)
+        moves_in_again = victims == "all" and not any(member.is_fenced() for member in chosen)
         cluster.start(CONCLAVE, *chosen)
-        wait_for(lambda: asked.probe("/livez")[0], DEADLINE_S, f"{asked.name} starts")
-        # The command is refused until the members have elected a master.
-        said = wait_for(lambda: "does not serve" not in (text := asked.roll_back(code=None)) and text, DEADLINE_S,
-                        "the command is accepted")
-        expect("All members are rolled back" in said, said)
+        if moves_in_again:
+            load.wait()
+            cluster.wait_connected(asked)
+        repeat_rollback(cluster, load, asked)
+
+
+def repeat_rollback(cluster, load, asked):
+    wait_for(lambda: asked.probe("/livez")[0], DEADLINE_S, f"{asked.name} starts")
+    # The command is refused until the members have elected a master.
+    said = wait_for(lambda: "does not serve" not in (text := asked.roll_back(code=None)) and text, DEADLINE_S,
+                    "the command is accepted")
+    expect("All members are rolled back" in said, said)
+    cluster.kill()
+    cluster.start(ETCD_35)
+    load.check()
+
+
+def restart_after_the_rollback(_every):
+    """Members that are all restarted as Conclave move in again, and can be rolled back again."""
+    with loaded_cluster(CONCLAVE) as (cluster, load):
+        cluster.leader().roll_back()
         cluster.kill()
-        cluster.start(ETCD_35)
+        cluster.start(CONCLAVE)
         load.check()
+        repeat_rollback(cluster, load, cluster.leader())
 
 
 def trials(function, every, *choices):
@@ -227,6 +246,7 @@ def one_at_a_time(_every):
         load.check()
 
         # The rollback stops halfway, with one member restarted as Conclave by mistake.
+        cluster.wait_connected(first)
         first.roll_back()
         swap(first, ETCD_35)
         expect(not second.serves() and not last.serves(), "the cell serves beside etcd")
@@ -246,8 +266,8 @@ def member_is_far_behind(_every):
         cluster.kill(behind)
         api = others[0].api
         api.call("auth/user/add", name="new", password="secret")
-        for number in range(50):
-            revision = api.put(b"key", b"%d" % number * 10_000)
+        for number in range(50):  # These are more bytes than a member may borrow from the WAL of another.
+            revision = api.put(b"key", b"%d" % number * 50_000)
         api.call("kv/compaction", revision=revision)
         with load.paused():
             cluster.stop()
@@ -272,7 +292,8 @@ def member_is_far_behind(_every):
 
 CASES = {**{f"{etcd} crashes": functools.partial(etcd_crashes, etcd) for etcd in (ETCD_34, ETCD_35)},
          **{case.__name__: case for case in (etcd_crashes_after_a_change_of_users, etcd_crashes_with_logins,
-                                             one_at_a_time, member_is_far_behind, move_is_killed, rollback_is_killed)}}
+                                             one_at_a_time, member_is_far_behind, restart_after_the_rollback,
+                                             move_is_killed, rollback_is_killed)}}
 
 if __name__ == "__main__":
     parser = options(CASES, __doc__)

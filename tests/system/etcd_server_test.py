@@ -10,7 +10,6 @@ import functools
 import json
 import os
 import pathlib
-import re
 import shutil
 import socket
 import ssl
@@ -117,10 +116,9 @@ def expect_probes(member):
 def expect_commands(cluster):
     """Each command knows only one replica's port, and must reach the whole cell through it."""
     for member in cluster.members:
-        status = member.conclave("status")
-        roles = sorted(re.findall(r"\b(master|follower)\b", "\n".join(status.splitlines()[:4])))
-        expect(roles == ["follower", "follower", "master"], status)
+        cluster.wait_connected(member)
     member = cluster.followers()[0]
+    member.conclave("status")
     listed = member.conclave("member", "list")
     expect(all(f"{HOST}:{one.peer_port}" in listed for one in cluster.members), listed)
     report = member.conclave("doctor", code=None)  # Its exit code depends on the machine.
