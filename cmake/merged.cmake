@@ -46,8 +46,8 @@ conclave_merge(TESTS admin_data admin/backup admin/backup/core admin/backup/sour
 conclave_merge(TESTS admin admin/chubby admin/dev health admin/etcd admin/flow admin/group admin/member
   admin/rollout admin/session admin/shell admin/status admin/subtree admin/subtree/nodes admin/why)
 conclave_merge(TESTS services services/agent services/ensemble services/pod)
-conclave_merge(TESTS services_core services/gateway/core services/mirror/core services/proxy/core services/relay/core
-  services/swarm/tracker)
+conclave_merge(TESTS services_core services/etcd/core services/gateway/core services/mirror/core services/proxy/core
+  services/relay/core services/swarm/tracker)
 conclave_merge(TESTS sim_parts sim/check sim/check/keys sim/lessons)
 conclave_merge(TESTS sim_trials sim/flow sim/gossip sim/group sim/mirror sim/rollout sim/spread)
 conclave_merge(TESTS sim sim/campaign sim/cluster sim/compare sim/recording measure/engines measure/gossip)

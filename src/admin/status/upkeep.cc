@@ -19,6 +19,7 @@ std::string upkeep_text(const CellReport& cell) {
   std::string out = upkeep.is_finalized
                         ? "rollback: not possible to an earlier release, because the cell is finalized\n"
                         : "rollback: possible until you run `conclave upgrade finalize`\n";
+  if (best->status.services.runs_as_etcd) out.clear();  // It would be mistaken for the rollback to etcd.
   if (upkeep.data_format && !upkeep.is_finalized) out += fmt::format("data format: {}\n", *upkeep.data_format);
   const auto is_marked = [](const wire::admin::Member& member) { return member.mark != wire::admin::Mark::none; };
   if (upkeep.repair != wire::admin::Repair::disabled || std::ranges::any_of(best->status.members, is_marked)) {

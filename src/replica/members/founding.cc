@@ -145,7 +145,9 @@ Waiting Founding::waits_for() const {
             (restored_ ? "if the data was just restored, remove replica.journal_directory (dataLogDir); " : "") +
             "if the disks of all voters are lost, see conclave recover"};
   }
-  if (restored_) return {Wait::voter, kRestoredWithoutData};
+  if (restored_)
+    return {Wait::voter, std::string("a new member waits for its cell to connect. If this is not a new member: ") +
+                             kRestoredWithoutData};
   std::string silent, different, with_log;
   for (const Member& member : configured_) {
     if (member.id == self_ || !member.voter) continue;

@@ -395,7 +395,7 @@ TEST(Founding, ARestoredCellIsNotFoundedOnEmptyDisks) {
   Draws draws(1);
   const Founding alone(kA, DiskId(1), {{kA}}, {}, true, {}, draws, /*restored=*/true);
   EXPECT_FALSE(alone.founded());
-  EXPECT_EQ(alone.waits_for().text, kRestoredWithoutData);
+  EXPECT_TRUE(alone.waits_for().text.ends_with(kRestoredWithoutData));
   Founding of_three(kA, DiskId(1), kThree, {}, true, {}, draws, /*restored=*/true);
   EXPECT_TRUE(of_three.introduction_to(kB, false).founders.empty());
   EXPECT_TRUE(Founding(kA, DiskId(1), kThree, kThree, false, {}, draws, /*restored=*/true).founded());

@@ -55,7 +55,6 @@ Result<> Directory::remove_replica_data() const {
     if (!fs::exists(folder, error)) continue;
     const auto files = os::Files::open_directory(folder);
     if (!files) return std::unexpected(files.error());
-    if (auto locked = (*files)->lock(); !locked) return locked;
     for (const char* const name : {"snapshots", "journal", "journal.new", "peer_progress", kRolledBackFile}) {
       if (fs::remove_all(folder / name, error); error) return failure(folder / name, error);
       if (auto synced = (*files)->sync_directory(""); !synced) return synced;
@@ -81,7 +80,10 @@ Result<> Directory::write_record(const Record& record) const {
 }
 
 Result<> Directory::remove_fence() const {
-  if (auto marked = write_file(replica_ / kRolledBackFile, ""); !marked) return marked;
+  const auto fence = os::read_whole_file(wal_ / kFenceFile);
+  if (fence || !was_rolled_back()) {
+    if (auto marked = write_file(replica_ / kRolledBackFile, fence.value_or("")); !marked) return marked;
+  }
   const auto files = os::Files::open_directory(wal_);
   if (!files) return std::unexpected(files.error());
   std::error_code error;
@@ -92,6 +94,13 @@ Result<> Directory::remove_fence() const {
 bool Directory::was_rolled_back() const {
   std::error_code ignored;
   return fs::exists(replica_ / kRolledBackFile, ignored);
+}
+
+std::optional<Record> Directory::read_former_record() const {
+  auto record = decode_record(os::read_whole_file(replica_ / kRolledBackFile).value_or(""));
+  if (!record || !record->is_cell || !has_replica_data()) return std::nullopt;
+  record->is_rolled_back = true;
+  return record;
 }
 
 Result<> write_file(const fs::path& path, BytesView bytes) {

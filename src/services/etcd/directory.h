@@ -30,7 +30,7 @@ class Directory {
   // Returns etcd's WAL files in order, without the fence.
   Result<std::vector<std::filesystem::path>> wal_files() const;
   bool has_replica_data() const;
-  // Deletes the files of a replica that has never run, or was rolled back.
+  // Deletes the files of a replica that has never run, or was rolled back. REQUIRES: the caller has locked them.
   Result<> remove_replica_data() const;
 
   Result<std::optional<Record>> read_record() const;
@@ -38,6 +38,8 @@ class Directory {
   // Lets etcd start. The replica's files count as outdated from then on.
   Result<> remove_fence() const;
   bool was_rolled_back() const;
+  // Returns the record of the fence that was removed, if a replica had run with it.
+  std::optional<Record> read_former_record() const;
 
  private:
   std::filesystem::path snap_, wal_, replica_, journal_;

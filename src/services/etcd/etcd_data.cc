@@ -94,14 +94,15 @@ Result<> EtcdData::load(uint64_t bytes_max) {
   return {};
 }
 
-Result<state::Service*> EtcdData::state_at(uint64_t index, uint64_t bytes_max) {
-  if (state_ != nullptr && index_ == index) return state_.get();
+Result<state::Service*> EtcdData::state_at(uint64_t index, const std::vector<Bytes>& borrowed, uint64_t bytes_max) {
+  if (state_ != nullptr && index_ == index && borrowed_ == borrowed) return state_.get();
   if (auto loaded = load(bytes_max); !loaded) return std::unexpected(loaded.error());
-  if (auto replayed = replay(log_, database_, index, state_->keyspace_to_fill()); !replayed) {
+  if (auto replayed = replay(log_.with(borrowed), database_, index, state_->keyspace_to_fill()); !replayed) {
     state_.reset();
     return std::unexpected(replayed.error());
   }
   index_ = index;
+  borrowed_ = borrowed;
   return state_.get();
 }
 

@@ -20,13 +20,15 @@ class EtcdData {
   static Result<EtcdData> open(const Directory& directory);
 
   bool is_empty() const { return !reader_.has_value(); }
+  const Passwords& passwords() const { return database_.passwords; }
+  const Log& log() const { return log_; }
   // Returns what the files say about the member. REQUIRES: they are not empty.
   Report report() const;
 
   // Loads the database, unless that has been done. Errors: those of load_keyspace().
   Result<> load(uint64_t bytes_max);
   // Returns the state as of this entry of the log, which stays valid until the next call.
-  Result<state::Service*> state_at(uint64_t index, uint64_t bytes_max);
+  Result<state::Service*> state_at(uint64_t index, const std::vector<Bytes>& borrowed, uint64_t bytes_max);
   // Returns the state that was last loaded.
   const state::Service* state() const { return state_.get(); }
   std::unique_ptr<state::Service> take_state() { return std::move(state_); }
@@ -40,7 +42,8 @@ class EtcdData {
   Database database_;
   Log log_;
   std::unique_ptr<state::Service> state_;
-  uint64_t index_ = 0;  // of `state_`
+  std::vector<Bytes> borrowed_;  // that the state includes
+  uint64_t index_ = 0;           // of `state_`
 };
 
 }  // namespace conclave::takeover

@@ -1,5 +1,6 @@
 #include "services/etcd/meeting.h"
 
+#include <algorithm>
 #include <fmt/format.h>
 #include <utility>
 
@@ -21,7 +22,8 @@ constexpr Duration kTick = Duration::millis(10);
 constexpr Duration kSlowPoll = Duration::millis(100);
 constexpr Duration kLogInterval = Duration::seconds(10);
 constexpr Duration kRefusalNotice = Duration::seconds(2);  // for the others to come to the same conclusion
-constexpr size_t kReportBytesMax = 1 << 20;
+constexpr Duration kElectionWait = Duration::seconds(5);
+constexpr size_t kReportBytesMax = 64 << 20;
 
 // Makes connections as a replica does, with its certificate.
 class PeerConnections final : public env::Network {
@@ -60,9 +62,9 @@ std::expected<Report, std::string> report_in(const Result<http::Response>& respo
   return std::unexpected("runs another release of Conclave");
 }
 
-void warn_of_passwords(const keys::Users& users) {
-  for (const auto& [name, user] : users.users()) {
-    if (const auto hash = login::PasswordHash::parse(user.password); !hash && !user.password.empty()) {
+void warn_of_passwords(const Passwords& passwords) {
+  for (const auto& [name, stored] : passwords) {
+    if (const auto hash = login::PasswordHash::parse(stored); !hash && !stored.empty()) {
       log::warning("etcd", "this user cannot log in until the password is set again",
                    {{"user", name}, {"reason", hash.error().message}});
     }
@@ -79,6 +81,7 @@ class Meeting {
         data_(data),
         own_(std::move(arrival.report)),
         record_(std::move(arrival.record)),
+        former_(std::move(arrival.former)),
         is_joining_(arrival.is_joining),
         bytes_max_(configuration.memory.tree_bytes_max == 0 ? UINT64_MAX : configuration.memory.tree_bytes_max) {
     own_.nonce = record_ ? find(record_->plan->members, record_->member)->disk : world_.env().entropy.u64() | 1;
@@ -117,7 +120,7 @@ class Meeting {
     const keys::Keyspace& keyspace = data_.state()->keyspace();
     log::info("etcd", "loaded etcd's database",
               {{"keys", keyspace.key_count()}, {"revision", keyspace.revision()}, {"ms", (now() - began).ms()}});
-    warn_of_passwords(keyspace.users());
+    warn_of_passwords(data_.passwords());
     // This is what replica/vitals/disk_budget.h asks for before a snapshot shows how well the data compresses.
     const uint64_t needed = 5 * keyspace.memory_bytes(), free = world_.env().files.free_bytes().value_or(UINT64_MAX);
     if (free < needed)
@@ -162,7 +165,7 @@ class Meeting {
     }
     if (!is_done_) poll();
     while (!is_done_ && std::visit([this](auto&& step) { return take(std::forward<decltype(step)>(step)); },
-                                   next_step(own_, heard_, is_joining_))) {
+                                   next_step(own_, heard_, origin()))) {
     }
   }
 
@@ -212,11 +215,14 @@ class Meeting {
   bool take(const step::Prepare& prepare) {
     own_.round = prepare.round;
     own_.digest.reset();
+    own_.entries = data_.log().lend(prepare.lends_after, prepare.index);
+    borrowed_ = prepare.borrowed;
     own_.obstacle = fmt::format("its WAL ends before entry {}", prepare.index);
     if (!prepare.has_entries) return true;
-    const auto state = data_.state_at(prepare.index, bytes_max_);
+    const auto state = data_.state_at(prepare.index, borrowed_, bytes_max_);
     if (state) own_.digest = (*state)->keyspace().digest();
     if (!state) own_.obstacle = state.error().message;
+    own_.passwords = data_.passwords();
     return true;
   }
 
@@ -225,7 +231,8 @@ class Meeting {
                         .member = own_.member,
                         .members = fence.plan.members,
                         .plan = fence.plan,
-                        .has_first_state = own_.digest == fence.plan.digest};
+                        .has_first_state = own_.digest == fence.plan.digest,
+                        .entries = borrowed_};
     if (auto written = directory_.write_record(record); !written) return finish(std::unexpected(written.error()));
     record_ = record;
     own_.plan = fence.plan.hash();
@@ -236,7 +243,14 @@ class Meeting {
     return true;
   }
 
-  bool take(step::Commit) { return finish(record_); }
+  bool take(step::Resume) { return finish(former_); }
+  // A member without the first state lets the others elect a master, because it could not serve if it won.
+  bool take(step::Commit) {
+    const auto serves = [](const auto& answer) { return answer.second && answer.second->serves; };
+    if (!committed_at_) committed_at_ = now();
+    const bool defers = !record_->has_first_state && std::ranges::none_of(heard_, serves);
+    return (!defers || now() - *committed_at_ >= kElectionWait) && finish(record_);
+  }
   bool take(step::Join join) { return finish(std::move(join.record)); }
 
   bool finish(Result<std::optional<Record>> outcome) {
@@ -246,6 +260,10 @@ class Meeting {
     return false;
   }
 
+  Origin origin() const {
+    if (former_ && !record_) return Origin::rolled_back;
+    return is_joining_ ? Origin::joining : Origin::usual;
+  }
   Instant now() const { return world_.env().clock.now(); }
 
   os::World& world_;
@@ -254,6 +272,8 @@ class Meeting {
   EtcdData& data_;
   Report own_;
   std::optional<Record> record_;
+  std::vector<Bytes> borrowed_;
+  const std::optional<Record> former_;
   const bool is_joining_;
   const uint64_t bytes_max_;
 
@@ -271,7 +291,7 @@ class Meeting {
   std::string waits_for_ = "the member is starting";
   bool polls_slowly_ = false;
   bool is_done_ = false;
-  std::optional<Instant> refused_at_;
+  std::optional<Instant> refused_at_, committed_at_;
   Result<std::optional<Record>> outcome_;
 };
 

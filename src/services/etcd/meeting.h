@@ -15,6 +15,7 @@ namespace conclave::takeover {
 struct Arrival {
   Report report;
   std::optional<Record> record;  // from an earlier attempt
+  std::optional<Record> former;  // of the replica that was rolled back
   bool is_joining = false;
 };
 

@@ -25,11 +25,11 @@ Result<> MemberPart::start() {
                           .member = record_.member,
                           .members = members(),
                           .plan = record_.plan ? record_.plan->hash() : 0,
-                          .serves = replica_.replica().serving()});
+                          .serves = replica_.replica().serving(),
+                          .is_rolled_back = rollback_->is_complete()});
   });
-  rollback_ =
-      std::make_unique<Rollback>(world_.env(), worker_, replica_.replica(), directory_,
-                                 api::WalMetadata{record_.member, record_.cluster}, [this] { return members(); });
+  rollback_ = std::make_unique<Rollback>(world_.env(), worker_, replica_.replica(), directory_, record_,
+                                         [this] { return members(); });
   tick();
   return {};
 }
@@ -59,7 +59,9 @@ Members MemberPart::members() const {
 void MemberPart::tick() {
   timer_ = world_.loop().schedule(Duration::seconds(1), [this] { tick(); });
   const replica::Replica& replica = replica_.replica();
-  if (!replica.serving() || keys::closure_of(replica.state().keyspace().urls()) == keys::Closure::rollback) return;
+  if (record_.is_rolled_back || !replica.serving() ||
+      keys::closure_of(replica.state().keyspace().urls()) == keys::Closure::rollback)
+    return;
   Members now = members();
   const Member* const self = find(now, record_.member);
   if (now == record_.members || self == nullptr || self->replica != replica.id().value) return;

@@ -82,13 +82,14 @@ class Rollback::Output {
 };
 
 Rollback::Rollback(const env::World& world, env::Worker& worker, replica::ReplicaPort& replica,
-                   const Directory& directory, api::WalMetadata identity, std::function<Members()> members)
+                   const Directory& directory, const Record& record, std::function<Members()> members)
     : world_(world),
       worker_(worker),
       replica_(replica),
       directory_(directory),
-      identity_(identity),
-      members_(std::move(members)) {
+      identity_{record.member, record.cluster},
+      members_(std::move(members)),
+      progress_(record.is_rolled_back ? Progress::written : Progress::idle) {
   std::error_code ignored;  // Nobody waits for a request from before this start.
   fs::remove(directory_.replica() / kRollbackRequestFile, ignored);
   tick();
@@ -188,7 +189,8 @@ void Rollback::report(const Seal& seal) {
     const bool is_due = member.id == identity_.member_id && progress_ == Progress::written;
     if (is_due && !is_announcing_ && replica_.serving()) announce(member.replica, std::string(kRolledBack));
   }
-  waiting.empty() ? answer(kDone, "") : answer(kRunning, "waiting for " + waiting);
+  is_complete_ = waiting.empty();
+  is_complete_ ? answer(kDone, "") : answer(kRunning, "waiting for " + waiting);
 }
 
 void Rollback::answer(std::string_view outcome, const std::string& message) {

@@ -27,10 +27,13 @@ class Rollback {
  public:
   // References outlive *this.
   Rollback(const env::World& world, env::Worker& worker, replica::ReplicaPort& replica, const Directory& directory,
-           api::WalMetadata identity, std::function<Members()> members);
+           const Record& record, std::function<Members()> members);
   ~Rollback() { world_.executor.cancel(timer_); }
   Rollback(const Rollback&) = delete;
   Rollback& operator=(const Rollback&) = delete;
+
+  // All members have announced that they have written etcd's files.
+  bool is_complete() const { return is_complete_; }
 
  private:
   // What all members must write alike.
@@ -63,8 +66,8 @@ class Rollback {
 
   std::string request_;  // the number of the latest
   std::string answered_;
-  bool is_looking_ = false, is_announcing_ = false;
-  Progress progress_ = Progress::idle;
+  bool is_looking_ = false, is_announcing_ = false, is_complete_ = false;
+  Progress progress_;
   Instant retry_at_{INT64_MIN};
   std::optional<frontend::etcd::DatabaseFile> database_;
   keys::Pin pin_;

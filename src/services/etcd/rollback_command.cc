@@ -24,8 +24,10 @@ struct RollbackArguments {
 
 Result<> wait_for_answer(const Directory& directory, const std::string& number, Duration timeout) {
   const Clock::time_point deadline = Clock::now() + std::chrono::milliseconds(timeout.ms());
+  const Clock::time_point first_answer_by = Clock::now() + std::chrono::seconds(30);
   std::string progress;
-  for (; Clock::now() < deadline; std::this_thread::sleep_for(std::chrono::milliseconds(20))) {
+  for (; Clock::now() < (progress.empty() ? std::min(deadline, first_answer_by) : deadline);
+       std::this_thread::sleep_for(std::chrono::milliseconds(20))) {
     const std::string answer = os::read_whole_file(directory.replica() / takeover::kRollbackAnswerFile).value_or("");
     std::string_view lines = answer;
     const bool is_ours = take_line(&lines) == number;
@@ -37,7 +39,10 @@ Result<> wait_for_answer(const Directory& directory, const std::string& number, 
       return fail(ErrorKind::unavailable, "the replica has stopped: start it, and repeat the command");
     }
   }
-  if (progress.empty()) return fail(ErrorKind::timed_out, "the replica has not answered: repeat the command");
+  if (progress.empty())
+    return fail(
+        ErrorKind::timed_out,
+        "the member has not answered. If its log says that it waits for the others, stop it. Then repeat the command");
   return fail(
       ErrorKind::timed_out,
       fmt::format("the rollback continues, and is still {}: check the log there, and repeat the command", progress));

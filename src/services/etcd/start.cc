@@ -8,6 +8,7 @@
 
 #include "admin/backup/core/held_state.h"
 #include "admin/etcd/convert/small_file.h"
+#include "base/codec/text.h"
 #include "base/log.h"
 #include "cli/command/output.h"
 #include "consensus/factory/factory.h"
@@ -175,9 +176,21 @@ class Start {
     return true;
   }
 
+  // etcd's database often lacks the names and client URLs. Those in a stored plan must not change (T3).
+  void introduce_self() {
+    Member& self = *std::ranges::find(own_.members, own_.member, &Member::id);
+    self.name = settings_.name;
+    self.client_urls.clear();
+    for (std::string_view urls = settings_.client_urls; !urls.empty();)
+      self.client_urls.emplace_back(take_until(',', &urls));
+    if (const Member* const planned = record_ ? find(record_->members, self.id) : nullptr) {
+      self.name = planned->name;
+      self.client_urls = planned->client_urls;
+    }
+  }
+
   // Leaves no record if a signal has ended the wait.
   Result<> begin(process::Process& process) {
-    if (auto removed = is_replica() ? Result<>() : directory_.remove_replica_data(); !removed) return removed;
     os::WorldOptions options = server::world_options(configuration_);
     options.peers.reset();
     if (auto started = process.start(std::move(options)); !started) return started;
@@ -191,12 +204,16 @@ class Start {
       if (const auto tried = process.world().network().listen(address, [](auto) {}); !tried)
         return std::unexpected(tried.error());
     }
-    auto record = meet(process, configuration_, directory_, *data_, {own_, record_, settings_.is_joining});
+    introduce_self();
+    auto record = meet(process, configuration_, directory_, *data_,
+                       {own_, record_, directory_.read_former_record(), settings_.is_joining});
     if (!record) return std::unexpected(record.error());
     record_ = *std::move(record);
+    if (!record_ || record_->is_rolled_back) return {};
     has_met_ = true;
+    if (auto removed = directory_.remove_replica_data(); !removed) return removed;
     // A member that `conclave member` has added has only a replica number.
-    if (record_ && !record_->plan && record_->member <= UINT8_MAX) {
+    if (!record_->plan && record_->member <= UINT8_MAX) {
       const auto self = std::ranges::find(record_->members, record_->member, &Member::id);
       record_->member = self->id = process.world().env().entropy.u64() | (UINT8_MAX + 1);
       std::ranges::sort(record_->members, {}, &Member::id);
@@ -206,7 +223,7 @@ class Start {
 
   // A founder builds its first state again at every start, until a snapshot has it.
   Result<replica::FirstState> first_state(const env::World& world) {
-    if (!record_->has_first_state) return replica::FirstState();
+    if (!record_->has_first_state || record_->is_rolled_back) return replica::FirstState();
     const auto snapshots = backup::complete_snapshots(world.files);
     if (snapshots && !snapshots->empty()) return replica::FirstState();
     if (!data_) {
@@ -215,7 +232,7 @@ class Start {
       data_ = *std::move(data);
     }
     const Plan& plan = *record_->plan;
-    const auto state = data_->state_at(plan.index, UINT64_MAX);
+    const auto state = data_->state_at(plan.index, record_->entries, UINT64_MAX);
     if (!state || (*state)->keyspace().digest() != plan.digest) {
       return fail(ErrorKind::corrupt,
                   fmt::format("the replica has no snapshot yet, and etcd's files have changed since the cell began: {}",

@@ -94,7 +94,7 @@ Status status_of(Trouble trouble) {
       return etcds(failed_precondition, "can only promote a learner member which is in sync with leader");
     case Trouble::too_many_learners: return etcds(failed_precondition, "too many learner members in cluster");
     case Trouble::too_few_started:
-      return etcds(failed_precondition, "re-configuration failed due to not enough started members");
+      return etcds(StatusCode::unknown, "re-configuration failed due to not enough started members");
     case Trouble::unhealthy: return etcds(unavailable, "unhealthy cluster");
   }
   // clang-format on

@@ -247,6 +247,36 @@ TEST_F(HttpTest, AnAnswerIsThereWhenItIsWhole) {
   EXPECT_LT(world_.now() - began, Duration::seconds(1));
 }
 
+TEST_F(HttpTest, CallsShareAnIdleConnectionUntilTheServerClosesIt) {
+  struct Answering : env::StreamHandler {
+    void on_data(BytesView /*bytes*/) override { stream->write("HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nab"); }
+    void on_closed(const Error& /*reason*/) override {}
+    std::unique_ptr<env::Stream> stream;
+  } answering;
+  int accepted = 0;
+  server_.reset();
+  const auto listener = world_.host(1).env().network.listen({.host = "host-1", .port = 80}, [&](auto stream) {
+    ++accepted;
+    answering.stream = std::move(stream);
+    answering.stream->set_handler(&answering);
+  });
+  IdleConnections idle;
+  const auto ask_again = [&] {
+    const env::World at = world_.client(1).env();
+    std::string body;
+    const Call call(at.executor, at.network, {.server = {.host = "host-1", .port = 80}, .idle = &idle},
+                    [&](const Result<Response>& response) { body = response ? response->body : "failed"; });
+    world_.run_until([&] { return !body.empty(); }, Duration::seconds(5));
+    return body;
+  };
+  EXPECT_EQ(ask_again() + ask_again(), "abab");
+  EXPECT_EQ(accepted, 1);
+  answering.stream.reset();
+  world_.run_for(Duration::seconds(1));
+  EXPECT_EQ(ask_again(), "ab");
+  EXPECT_EQ(accepted, 2);
+}
+
 TEST_F(HttpTest, WhatIsNoHttpIsAnsweredSo) {
   EXPECT_THAT(send("hello\r\n\r\n"), HasSubstr("HTTP/1.1 400 "));
   EXPECT_THAT(send(std::string(kHeadBytesMax + 5, 'x')), HasSubstr("HTTP/1.1 413 "));

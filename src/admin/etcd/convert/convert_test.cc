@@ -84,7 +84,7 @@ TEST(EtcdConvert, AllMembersGetTheSameCell) {
   EXPECT_EQ(cell(a), cell(b));
   EXPECT_THAT(a, HasSubstr("[replica]\nid = 1\nlisten_on_all_addresses = true\n"));
   EXPECT_THAT(b, HasSubstr("[replica]\nid = 2\n"));
-  EXPECT_THAT(run(joined, {.members = "a=http://x:1,b=http://y:1"}).lines, Contains(HasSubstr("conclave status")));
+  EXPECT_THAT(b, AllOf(HasSubstr("local_administration = true\n"), HasSubstr("await_import = true\n")));
   const std::string other = body(run(joined, {.members = "a=http://y:2,b=http://y:1"}));
   EXPECT_NE(other.substr(0, other.find("[[")), b.substr(0, b.find("[[")));
   EXPECT_THAT(other, AllOf(HasSubstr("port = 2182\n"), HasSubstr("/var/lib/conclave-2")));
@@ -100,7 +100,11 @@ TEST(EtcdConvert, TranslatesValuesAndDefaults) {
            {"--election-timeout=10 --heartbeat-interval=2", "tick_ms = 2\n"},
            {"--listen-client-urls=http://localhost:1,http://[fd00::1]:1", "address = \"127.0.0.1,fd00::1\"\n"},
            {"--listen-client-urls=http://0.0.0.0:1,http://127.0.0.1:1", "address = \"\"\n"},
-           {"--listen-metrics-urls=http://127.0.0.1:9", "exporter_port = 9\n"},
+           {"--listen-metrics-urls=http://127.0.0.1:9", "metrics_urls = [\"http://127.0.0.1:9\"]\n"},
+           {"--initial-advertise-peer-urls=http://10.0.0.1:2380", "peer_listen_address = \"127.0.0.1:2380\"\n"},
+           {"--bcrypt-cost=12", "bcrypt_cost = 12\n"},
+           {kTls + "--cipher-suites=TLS_RSA_WITH_3DES_EDE_CBC_SHA,TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256",
+            "[\"TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256\"]\n"},
            {"--auto-compaction-retention=2", "history_ms = 7200000\n"},
            {"--auto-compaction-retention=1h0m30s", "history_ms = 3630000\n"},
            {"--quota-backend-bytes=0x10_0000", "tree_bytes_max = 1048576\n"},
@@ -136,7 +140,6 @@ TEST(EtcdConvert, LosingARestrictionNeedsConsent) {
            {"--host-whitelist=x", "host-whitelist"},
            {"--auth-token=jwt,ttl=1m", "auth-token"},
            {"--enable-grpc-gateway=false", "enable-grpc-gateway"},
-           {"--initial-advertise-peer-urls=http://10.0.0.1:2380", "listen-peer-urls"},
            {kPeers + "--peer-auto-tls", "peer-auto-tls"},
            {"--root-password=hush", "root-password"},
        }) {

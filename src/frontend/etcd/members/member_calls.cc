@@ -164,7 +164,8 @@ void MemberCalls::update(const CallPtr& call, const api::MemberRequest& request)
   change(call, [id = request.id, peer = *peer](const Members& members) -> Planned {
     const Member* const member = find(members, id);
     if (member == nullptr) return std::unexpected(Trouble::member_not_found);
-    if (is_taken(members, peer)) return std::unexpected(Trouble::peer_urls_exist);
+    if (member->replica.peer_address != peer && is_taken(members, peer))
+      return std::unexpected(Trouble::peer_urls_exist);
     ReconfigRequest::Joining joining = unchanged(*member);
     joining.address.peers = {{peer.host, peer.port}};
     return ReconfigRequest{.joining = {std::move(joining)}};

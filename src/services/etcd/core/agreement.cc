@@ -71,17 +71,17 @@ std::optional<std::string> objection_to(const Voters& voters, uint64_t index) {
 }
 
 // T4. The less a member has replayed, the more of its state is what etcd itself has computed.
-std::optional<uint64_t> digest_of_majority(const Voters& voters) {
+const Report* state_of_majority(const Voters& voters) {
   uint64_t applied = 0;
   for (const Voter& voter : voters) applied = std::max(applied, voter.report->digest ? voter.report->applied : 0);
   for (const Voter& voter : voters) {
     const auto agrees = [&](const Voter& other) { return other.report->digest == voter.report->digest; };
     if (voter.report->digest && voter.report->applied == applied &&
         std::ranges::count_if(voters, agrees) > std::ssize(voters) / 2) {
-      return voter.report->digest;
+      return voter.report;
     }
   }
-  return std::nullopt;
+  return nullptr;
 }
 
 step::Refuse without_majority(const Voters& voters) {
@@ -96,15 +96,41 @@ step::Refuse without_majority(const Voters& voters) {
                   causes, kRestartEtcd)};
 }
 
-Plan plan_of(const Members& members, const Voters& voters, uint64_t index, uint64_t digest) {
-  Plan plan{.cluster = voters.front().report->cluster, .index = index, .digest = digest, .members = members};
+Plan plan_of(const Members& members, const Voters& voters, uint64_t index, const Report& state) {
+  Plan plan{.cluster = state.cluster,
+            .index = index,
+            .digest = state.digest.value(),
+            .members = members,
+            .passwords = state.passwords};
   uint8_t replica = 0;
   for (Member& member : plan.members) member.replica = ++replica;
   for (const auto& [member, report] : voters) {
     plan.term = std::max(plan.term, report->term);
-    std::ranges::find(plan.members, member->id, &Member::id)->disk = report->nonce;
+    Member& founder = *std::ranges::find(plan.members, member->id, &Member::id);
+    founder.disk = report->nonce;
+    if (const Member* const self = find(report->members, member->id)) {
+      founder.name = self->name;
+      founder.client_urls = self->client_urls;
+    }
   }
   return plan;
+}
+
+// etcd's members never stop at the same entry while clients write. So the owner of the chosen log lends its last
+// entries to the others, which spares them a snapshot.
+Step preparation(const Report& own, const Voters& voters, const Target& target, uint64_t round) {
+  const uint64_t lacks = target.index - std::min(target.index, common_end(own, *target.log));
+  step::Prepare prepare{.round = round, .index = target.index, .has_entries = lacks == 0};
+  if (target.log == &own) {
+    for (const Voter& voter : voters)
+      prepare.lends_after = std::min(prepare.lends_after, common_end(*voter.report, own));
+  } else if (lacks > 0) {
+    if (target.log->round != round) return step::Wait{"the others are preparing their data", /*is_for_operator=*/false};
+    const std::vector<Bytes>& lent = target.log->entries;
+    prepare.has_entries = lacks <= lent.size();
+    if (prepare.has_entries) prepare.borrowed.assign(lent.end() - static_cast<ptrdiff_t>(lacks), lent.end());
+  }
+  return prepare;
 }
 
 Step step_among(const Report& own, const Members& members, const Voters& voters) {
@@ -112,14 +138,14 @@ Step step_among(const Report& own, const Members& members, const Voters& voters)
   if (auto objection = objection_to(voters, target.index)) return step::Refuse{*std::move(objection)};
   uint64_t round = 0;
   for (const Voter& voter : voters) round = xxh3_64(std::to_string(voter.report->nonce), round) | 1;
-  if (own.round != round) return step::Prepare{round, target.index, common_end(own, *target.log) >= target.index};
+  if (own.round != round) return preparation(own, voters, target, round);
   for (const auto& [member, report] : voters) {
     if (report->round != round)
       return step::Wait{member->title() + " is preparing its data", /*is_for_operator=*/false};
   }
-  const auto digest = digest_of_majority(voters);
-  if (!digest) return without_majority(voters);
-  Plan plan = plan_of(members, voters, target.index, *digest);
+  const Report* const state = state_of_majority(voters);
+  if (state == nullptr) return without_majority(voters);
+  Plan plan = plan_of(members, voters, target.index, *state);
   if (own.plan != plan.hash()) return step::Fence{std::move(plan)};  // T3
   for (const auto& [member, report] : voters) {
     if (report->plan != own.plan)
@@ -129,7 +155,11 @@ Step step_among(const Report& own, const Members& members, const Voters& voters)
 }
 
 // A member with etcd's data joins only if it is a learner, because a voter with a claim to the cell has its plan.
-Step step_beside_cell(const Report& own, const Report& cell, const std::string& url) {
+Step step_beside_cell(const Report& own, const Report& cell, const std::string& url, Origin origin) {
+  if (cell.is_rolled_back) {
+    return step::Wait{url +
+                      " still runs the cell that was rolled back: restart all members with etcd, or all with Conclave"};
+  }
   const Member& self = *find(own.members, own.member);
   const auto listed = std::ranges::find_if(cell.members, [&](const Member& member) {
     return own.stage == Stage::empty ? member.peer() == self.peer()
@@ -139,6 +169,7 @@ Step step_beside_cell(const Report& own, const Report& cell, const std::string& 
     if (!cell.serves) return step::Wait{fmt::format("the cell at {} has no quorum yet", url)};
     return step::Join{{.is_cell = true, .cluster = cell.cluster, .member = listed->id, .members = cell.members}};
   }
+  if (listed != cell.members.end() && origin == Origin::rolled_back) return step::Resume{};
   if (own.stage == Stage::etcd) {
     return step::Wait{
         fmt::format("{} runs a cell that did not begin with this member's data. To restore a snapshot, "
@@ -185,14 +216,15 @@ const Members& newest_members(const Report& own, const Heard& heard) {
   return newest->members;
 }
 
-Step next_step(const Report& own, const Heard& heard, bool is_joining) {
+Step next_step(const Report& own, const Heard& heard, Origin origin) {
   const Heard::value_type* cell = nullptr;
   for (const auto& answer : heard) {
     if (!answer.second || answer.second->stage != Stage::cell) continue;
     if (own.plan != 0 && answer.second->plan == own.plan) return step::Commit{};  // T2
-    if (cell == nullptr || answer.second->serves) cell = &answer;
+    const auto rank = [](const Report& report) { return std::pair(report.is_rolled_back, report.serves); };
+    if (cell == nullptr || rank(*answer.second) > rank(*cell->second)) cell = &answer;
   }
-  if (cell != nullptr) return step_beside_cell(own, *cell->second, cell->first);
+  if (cell != nullptr) return step_beside_cell(own, *cell->second, cell->first, origin);
 
   const Members& members = newest_members(own, heard);
   const Member* const self = find(members, own.member);
@@ -205,7 +237,7 @@ Step next_step(const Report& own, const Heard& heard, bool is_joining) {
     if (flaw) missing += fmt::format("{}{} {}", missing.empty() ? "" : "; ", member.title(), *flaw);
     if (!flaw) voters.push_back({&member, &member == self ? &own : &*heard.at(member.peer().text())});
   }
-  if (self->is_learner || (own.stage == Stage::empty && is_joining)) {
+  if (self->is_learner || (own.stage == Stage::empty && origin == Origin::joining)) {
     return step::Wait{"this member joins a running cell, but has not found one" +
                       (missing.empty() ? "" : ": " + missing)};
   }

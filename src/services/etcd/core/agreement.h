@@ -37,6 +37,8 @@ struct Prepare {
   uint64_t round = 0;
   uint64_t index = 0;
   bool has_entries = false;
+  std::vector<Bytes> borrowed = {};   // They take the place of the end of its own log.
+  uint64_t lends_after = UINT64_MAX;  // It reports its entries after this index.
 };
 struct Fence {
   Plan plan;
@@ -47,14 +49,22 @@ struct Join {
   Record record;
 };
 
+// Run the replica again, although a rollback has removed its fence, because the others may need it to finish.
+struct Resume {};
+
 }  // namespace step
 
-using Step = std::variant<step::Wait, step::Refuse, step::Prepare, step::Fence, step::Commit, step::Join>;
+using Step = std::variant<step::Wait, step::Refuse, step::Prepare, step::Fence, step::Commit, step::Join, step::Resume>;
 
 // Returns the newest list that a member of this cluster has reported. These are the ones to ask.
 const Members& newest_members(const Report& own, const Heard& heard);
 
-// `is_joining`: an empty member was told that its cluster exists.
-Step next_step(const Report& own, const Heard& heard, bool is_joining);
+enum class Origin : uint8_t {
+  usual,
+  joining,      // An empty member was told that its cluster exists.
+  rolled_back,  // It has no fence, but still the data of its former replica.
+};
+
+Step next_step(const Report& own, const Heard& heard, Origin origin);
 
 }  // namespace conclave::takeover

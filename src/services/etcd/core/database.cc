@@ -41,6 +41,10 @@ Result<> read_messages(const bolt::Reader& file, std::string_view bucket, const 
   });
 }
 
+std::string password_of(const api::StoredUser& user) {
+  return user.options && user.options->no_password ? "" : user.password_hash;
+}
+
 // etcd can hold what grants nothing and what a cell refuses, such as a permission for an empty range.
 Result<keys::Users> read_users(const bolt::Reader& file, bool is_enabled) {
   keys::Users users;
@@ -56,8 +60,7 @@ Result<keys::Users> read_users(const bolt::Reader& file, bool is_enabled) {
       change({.kind = Kind::grant_permission, .role = role.name, .permission = one});
   };
   const auto take_user = [&](const api::StoredUser& user) {
-    const bool has_no_password = user.options && user.options->no_password;
-    change({.kind = Kind::add_user, .user = user.name, .password = has_no_password ? "" : user.password_hash});
+    change({.kind = Kind::add_user, .user = user.name, .password = std::string(password_of(user).size(), '?')});
     for (const std::string& role : user.roles) change({.kind = Kind::grant_role, .user = user.name, .role = role});
   };
   for (const Result<>& read : {read_messages<api::StoredRole>(file, "authRoles", take_role),
@@ -127,9 +130,11 @@ Result<Database> read_database(const bolt::Reader& file) {
   const auto take_removed = [&](BytesView key, BytesView) {
     return database.removed.insert(parse_hex<uint64_t>(key).value_or(0)), true;
   };
+  const auto take_user = [&](const api::StoredUser& user) { database.passwords.emplace(user.name, password_of(user)); };
   for (const Result<>& read : {read_bucket(file, "meta", take_meta), read_bucket(file, "auth", take_auth),
                                read_bucket(file, "alarm", take_alarm), read_bucket(file, "members", take_member),
-                               read_bucket(file, "members_removed", take_removed)}) {
+                               read_bucket(file, "members_removed", take_removed),
+                               read_messages<api::StoredUser>(file, "authUsers", take_user)}) {
     if (!read) return std::unexpected(read.error());
   }
   std::ranges::sort(database.members, {}, &Member::id);

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "base/result.h"
-#include "services/etcd/core/member.h"
+#include "services/etcd/core/report.h"
 #include "state/keys/keyspace.h"
 #include "wire/bolt/reader.h"
 
@@ -23,13 +23,15 @@ struct Database {
   bool has_corruption_alarm = false;
   Members members;
   std::set<uint64_t> removed;
+  Passwords passwords = {};
 };
 
 // Errors: corrupt.
 Result<Database> read_database(const bolt::Reader& file);
 
 // Loads the keys with their history, the leases and the users. The result does not depend on how far etcd has got with
-// deleting compacted versions. Errors: corrupt; limit, above `bytes_max` of memory. REQUIRES: the keyspace is empty.
+// deleting compacted versions, and has placeholders for the password hashes. Errors: corrupt; limit, above `bytes_max`
+// of memory. REQUIRES: the keyspace is empty.
 Result<> load_keyspace(const bolt::Reader& file, const Database& database, uint64_t bytes_max,
                        keys::Keyspace& keyspace);
 

@@ -27,6 +27,10 @@ void complete_first_state(const Plan& plan, const std::function<std::string(cons
                           state::Service& service) {
   keys::Keyspace& keyspace = service.keyspace_to_fill();
   CONCLAVE_ASSERT(keyspace.digest() == plan.digest);
+  for (const auto& [user, hash] : plan.passwords) {
+    const keys::UsersChange change{.kind = keys::UsersChange::Kind::change_password, .user = user, .password = hash};
+    if (keyspace.users().find(user) != nullptr) keyspace.apply(change);
+  }
   for (const Member& member : plan.members) {
     if (!member.name.empty()) keyspace.apply(keys::AnnounceRequest{member.replica, announce(member)});
   }

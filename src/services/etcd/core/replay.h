@@ -11,6 +11,8 @@ namespace conclave::takeover {
 
 // Applies the entries after `database.applied`, up to the index `last`. Errors: unsupported, if it is not certain what
 // etcd does with one of them; not_found, if the log lacks one. REQUIRES: the keyspace was loaded from that database.
+// A compaction here keeps the versions that its own revision replaced, which etcd deletes. So the digest can differ
+// from that of a member whose database already has the compaction.
 Result<> replay(const Log& log, const Database& database, uint64_t last, keys::Keyspace& keyspace);
 
 // Returns the members as of the last entry that is known to be committed.

@@ -4,6 +4,7 @@
 #include <set>
 
 #include "base/checksum.h"
+#include "base/codec/text.h"
 #include "services/etcd/core/json_fields.h"
 #include "services/etcd/core/wal.h"
 
@@ -15,12 +16,42 @@ constexpr std::string_view kExplanation =
     "\nThis file keeps etcd from starting on outdated data, because Conclave has taken this member over.\n"
     "Do not delete it. To return to etcd, run: conclave etcd rollback --data-dir DIRECTORY\n";
 
+nlohmann::json entries_json(const std::vector<Bytes>& entries) {
+  auto list = nlohmann::json::array();
+  for (const Bytes& entry : entries) list.push_back(to_hex(entry));
+  return list;
+}
+
+std::vector<Bytes> entries_in(const nlohmann::json& json) {
+  std::vector<Bytes> entries;
+  for (const nlohmann::json& item : field(json, "entries"))
+    entries.push_back(parse_hex_bytes(text_of(item)).value_or(""));
+  return entries;
+}
+
+// Names and hashes are any bytes.
+nlohmann::json passwords_json(const Passwords& passwords) {
+  auto list = nlohmann::json::array();
+  for (const auto& [user, hash] : passwords) list.push_back({{"user", to_hex(user)}, {"hash", to_hex(hash)}});
+  return list;
+}
+
+Passwords passwords_in(const nlohmann::json& json) {
+  Passwords passwords;
+  for (const nlohmann::json& item : field(json, "passwords")) {
+    const auto bytes = [&](const char* name) { return parse_hex_bytes(text_of(field(item, name))).value_or(""); };
+    passwords.emplace(bytes("user"), bytes("hash"));
+  }
+  return passwords;
+}
+
 nlohmann::json to_json(const Plan& plan) {
   return {{"cluster", plan.cluster},
           {"index", plan.index},
           {"term", plan.term},
           {"digest", plan.digest},
-          {"members", to_json(plan.members)}};
+          {"members", to_json(plan.members)},
+          {"passwords", passwords_json(plan.passwords)}};
 }
 
 // Each member of a cell has a replica number of its own.
@@ -45,6 +76,7 @@ std::string encode(const Report& report) {
                       {"members", to_json(report.members)},
                       {"plan", report.plan},
                       {"serves", report.serves},
+                      {"isRolledBack", report.is_rolled_back},
                       {"nonce", report.nonce},
                       {"term", report.term},
                       {"committed", report.committed},
@@ -53,6 +85,8 @@ std::string encode(const Report& report) {
                       {"endsOfTerms", report.ends_of_terms},
                       {"blocker", report.blocker},
                       {"round", report.round},
+                      {"passwords", passwords_json(report.passwords)},
+                      {"entries", entries_json(report.entries)},
                       {"obstacle", report.obstacle}};
   if (report.digest) json["digest"] = *report.digest;
   return json_text(json);
@@ -71,6 +105,7 @@ std::optional<Report> decode_report(BytesView text) {
                 .members = *std::move(members),
                 .plan = number("plan"),
                 .serves = field(json, "serves") == true,
+                .is_rolled_back = field(json, "isRolledBack") == true,
                 .nonce = number("nonce"),
                 .term = number("term"),
                 .committed = number("committed"),
@@ -78,6 +113,8 @@ std::optional<Report> decode_report(BytesView text) {
                 .last_member_change = number("lastMemberChange"),
                 .blocker = text_of(field(json, "blocker")),
                 .round = number("round"),
+                .passwords = passwords_in(json),
+                .entries = entries_in(json),
                 .obstacle = text_of(field(json, "obstacle"))};
   for (const nlohmann::json& end : field(json, "endsOfTerms")) {
     if (end.is_array() && end.size() == 2) report.ends_of_terms[number_of(end[0])] = number_of(end[1]);
@@ -90,6 +127,7 @@ Bytes encode(const Record& record) {
   nlohmann::json json{
       {"format", kFormat},       {"isCell", record.is_cell},           {"cluster", record.cluster},
       {"member", record.member}, {"members", to_json(record.members)}, {"hasFirstState", record.has_first_state}};
+  if (!record.entries.empty()) json["entries"] = entries_json(record.entries);
   if (record.plan) json["plan"] = to_json(*record.plan);
   return write_fence(std::string(kExplanation) + json_text(json) + '\n');
 }
@@ -104,7 +142,8 @@ std::optional<Record> decode_record(BytesView file) {
                 .cluster = number_of(field(json, "cluster")),
                 .member = self,
                 .members = *std::move(members),
-                .has_first_state = field(json, "hasFirstState") == true};
+                .has_first_state = field(json, "hasFirstState") == true,
+                .entries = entries_in(json)};
   const nlohmann::json& plan = field(json, "plan");
   if (plan.is_null()) return record.is_cell && !record.has_first_state ? std::optional(record) : std::nullopt;
   auto founders = replicas_from(field(plan, "members"));
@@ -113,7 +152,8 @@ std::optional<Record> decode_record(BytesView file) {
                      .index = number_of(field(plan, "index")),
                      .term = number_of(field(plan, "term")),
                      .digest = number_of(field(plan, "digest")),
-                     .members = *std::move(founders)};
+                     .members = *std::move(founders),
+                     .passwords = passwords_in(plan)};
   return record;
 }
 

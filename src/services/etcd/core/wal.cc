@@ -1,5 +1,6 @@
 #include "services/etcd/core/wal.h"
 
+#include <algorithm>
 #include <array>
 #include <fmt/format.h>
 
@@ -31,7 +32,9 @@ constexpr auto kCrcTables = [] {
 
 template <class Message>
 Bytes protobuf(const Message& message) {
-  return api::encode(api::Format::protobuf, message);
+  Bytes bytes;
+  api::write_protobuf(message, &bytes);
+  return bytes;
 }
 
 // The file is filled with zeros in advance, so an incomplete write leaves a whole sector of them in the record.
@@ -87,20 +90,12 @@ class WalReader {
       case WalType::state:
         return read(&log.state);
       case WalType::entry:
-        return read(&entry) && (add(entry), true);
+        return read(&entry) && (log.add(entry), true);
       case WalType::snapshot:
         return read(&snapshot) && (add(std::move(snapshot)), true);
       default:
         return false;
     }
-  }
-
-  // An entry replaces all from its index on. It follows a gap only after a snapshot from the leader.
-  void add(const api::RaftEntry& entry) {
-    while (!log.entries.empty() && log.entries.back().index >= entry.index) log.entries.pop_back();
-    if (!log.entries.empty() && log.entries.back().index + 1 != entry.index) log.entries.clear();
-    if (entry.index <= log.snapshot.index) log.snapshot = {};  // etcd crashed before it had installed that one.
-    log.entries.push_back(entry);
   }
 
   void add(api::WalSnapshot snapshot) {
@@ -142,6 +137,31 @@ const api::RaftEntry* Log::at(uint64_t index) const {
   if (entries.empty() || index < entries.front().index || index - entries.front().index >= entries.size())
     return nullptr;
   return &entries[index - entries.front().index];
+}
+
+void Log::add(const api::RaftEntry& entry) {
+  while (!entries.empty() && entries.back().index >= entry.index) entries.pop_back();
+  if (!entries.empty() && entries.back().index + 1 != entry.index) entries.clear();
+  if (entry.index <= snapshot.index) snapshot = {};  // etcd crashed before it had installed that one.
+  entries.push_back(entry);
+}
+
+std::vector<Bytes> Log::lend(uint64_t after, uint64_t last) const {
+  constexpr size_t kBytesMax = 4 << 20;
+  std::vector<Bytes> lent;
+  for (size_t bytes = 0; last > after && at(last) != nullptr; --last) {
+    Bytes entry = protobuf(*at(last));
+    if (bytes += entry.size(); bytes > kBytesMax) break;
+    lent.push_back(std::move(entry));
+  }
+  std::ranges::reverse(lent);
+  return lent;
+}
+
+Log Log::with(const std::vector<Bytes>& borrowed) const {
+  Log log = *this;
+  for (const Bytes& bytes : borrowed) log.add(api::read_protobuf<api::RaftEntry>(bytes).value_or(api::RaftEntry()));
+  return log;
 }
 
 std::map<uint64_t, uint64_t> Log::ends_of_terms() const {

@@ -24,6 +24,13 @@ struct Log {
   std::map<uint64_t, uint64_t> ends_of_terms() const;
   // Returns null if the log does not have it.
   const api::RaftEntry* at(uint64_t index) const;
+  // An entry replaces all from its index on. It follows a gap only after a snapshot from the leader.
+  void add(const api::RaftEntry& entry);
+
+  // Returns the entries in (after, last] as protobuf, or as many of the newest as fit into 4 MiB.
+  std::vector<Bytes> lend(uint64_t after, uint64_t last) const;
+  // Returns a copy that ends with the entries from another member's lend(), and points into them.
+  Log with(const std::vector<Bytes>& borrowed) const;
 };
 
 // `files` are in the order of their names. An incomplete last write is dropped, as etcd does. Errors: corrupt.
