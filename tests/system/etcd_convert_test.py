@@ -14,11 +14,11 @@ import sys
 import tempfile
 
 from harness.cases import expect, run_chosen
-from harness.cell import HOST, conclave_binary, free_ports
+from harness.cell import HOST, conclave_binary, free_ports, wait_for
 from harness.certificates import Authority
 from harness.children import child
 from harness.commands import conclave
-from harness.keys_cell import DEADLINE_S, Api
+from harness.keys_cell import DEADLINE_S, UNAVAILABLE, Api, running_etcd
 
 
 def convert(*arguments, code=0, stdout=subprocess.PIPE):
@@ -56,7 +56,7 @@ def one_cell():
                         "initial-cluster": ",".join(map("=".join, members[number:] + members[:number])),
                         "listen-client-urls": f"https://127.0.0.2:{port},https://{HOST}:{port}",
                         "advertise-client-urls": f"https://{HOST}:{port}"}
-            toml = convert("--data-directory", directory / form,
+            toml = convert("--data-directory", directory / form, "--no-import",
                            *arguments_for(form, settings, tls, directory / "source")).stdout
             config = directory / f"{form}.toml"
             admin_port, = free_ports(1)
@@ -72,7 +72,33 @@ def one_cell():
             expect(Api(port, certified).get(b"key") == b"value", f"port {port} belongs to another cell")
             expect("code" in Api(port, anonymous).attempt("kv/range", key=b"key"), "a read without a certificate")
             expect(listens("127.0.0.2", port) and not listens("127.0.0.3", port), "it listens on other addresses")
-        conclave("upgrade", "finalize", "--yes", "--servers", f"{HOST}:{admin_port}", code=1)  # It has no login.
+        # The other replicas accept commands only on their own machines, so this one asks them.
+        conclave("member", "can-stop", "1", "--servers", f"{HOST}:{admin_port}")
+
+
+def awaits_import():
+    """A converted cell answers nothing before it has etcd's keys."""
+    with contextlib.ExitStack() as stack:
+        directory = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory()))
+        port, peer, admin_port = free_ports(3)
+        toml = convert("--data-directory", directory / "data", "--", "--log-level=error",
+                       f"--listen-client-urls=http://{HOST}:{port}", f"--listen-peer-urls=http://{HOST}:{peer}",
+                       f"--initial-advertise-peer-urls=http://{HOST}:{peer}").stdout
+        config = directory / "conclave.toml"
+        config.write_text(re.sub(r"port = 218\d\n", f"port = {admin_port}\n", toml))
+        server = stack.enter_context(subprocess.Popen(child([str(conclave_binary()), "server", "--config", config])))
+        stack.callback(server.kill)
+        source, copy = stack.enter_context(running_etcd(directory)), Api(port)
+        source.put(b"key", b"value")
+
+        def is_closed():
+            answer = copy.attempt("kv/range", key=b"key")
+            expect(answer.get("code") == UNAVAILABLE, f"an answer before the import: {answer}")
+            return "await_import" in answer["message"]
+
+        wait_for(is_closed, DEADLINE_S, "the cell waits for the import")
+        conclave("etcd", "import", "--from", source.url, "--to", copy.url)
+        expect(copy.get(b"key") == b"value", "the key was not imported")
 
 
 def exit_codes():
@@ -84,4 +110,4 @@ def exit_codes():
 
 
 if __name__ == "__main__":
-    sys.exit(run_chosen({case.__name__: case for case in (one_cell, exit_codes)}, __doc__))
+    sys.exit(run_chosen({case.__name__: case for case in (one_cell, awaits_import, exit_codes)}, __doc__))

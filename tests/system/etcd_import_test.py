@@ -105,8 +105,14 @@ def whole() -> None:
 def changes() -> None:
     """Of either side during an import, one after the other; each next import replaces what the last has left."""
     with both() as (source, cell):
-        copy = cell.api()
+        copy, importer = cell.api(), Api(cell.api().port)
+        importer.token = "import:"
         source.put_many(MANY)
+
+        def expect_closed() -> None:
+            for path in ("kv/range", "kv/put", "watch", "lease/leases"):
+                answer = copy.attempt(path, key=b"/many/0001", create_request=EVERYTHING)
+                expect("etcd import` has finished" in str(answer), f"{path} with partial data: {answer}")
 
         def during(action: Callable[[], object], says: str, code: int, *options: str) -> None:
             with meanwhile(source, action) as url:
@@ -114,13 +120,15 @@ def changes() -> None:
 
         before = source.keys()
         during(lambda: source.put(b"/many/0299", b"new"), "the source has changed", 4)
-        expect(copy.keys() == before, "the copy is not of one revision")
+        expect_closed()
+        expect(importer.keys() == before, "the copy is not of one revision")
         imported(source.url, cell, says="the cell has 300 keys", code=2)
         imported(source.url, cell, "--replace", "--prefix", "/many/01", says="200 keys outside --prefix", code=2)
-        expect(copy.keys() == before, "a refused import has written")
+        expect(importer.keys() == before, "a refused import has written")
         during(lambda: source.call("kv/deleterange", key=b"/many/0000"), "the source has changed", 4)
         during(lambda: source.call("kv/compaction", revision=source.put(b"/new")), "has compacted revision", 4)
-        during(lambda: copy.put(b"/stray"), "a client is writing to the cell", 1)
+        during(lambda: importer.put(b"/stray"), "a client is writing to the cell", 1)
+        during(expect_closed, "and checked them", 0)
 
         for lease in (1, 2, 3):
             source.call("lease/grant", ID=lease, TTL=600)
@@ -150,6 +158,16 @@ def changes() -> None:
         copy.call("kv/deleterange", **EVERYTHING)
         during(lambda: source.put(b"/other"), "imported 100 keys", 0, "--prefix", "/many/01")
         expect(copy.keys() == source.call("kv/range", key=b"/many/01", range_end=b"/many/02")["kvs"], "not the prefix")
+
+
+def running_reader() -> None:
+    """A watch that began before the import ends, so that its client lists the keys when they are complete."""
+    with both() as (source, cell):
+        source.put_many(MANY)
+        with cell.api().watch(0) as messages:
+            imported(source.url, cell)
+            expect("compact_revision" in next(messages), "the watch continues without the imported keys")
+        expect_equal(source, cell.api())
 
 
 def secured() -> None:
@@ -276,4 +294,4 @@ def large() -> str:
 
 
 if __name__ == "__main__":
-    sys.exit(run_short_or_long([whole, changes, secured, between_cells, mistakes], [short_leases, large], __doc__))
+    sys.exit(run_short_or_long([whole, changes, running_reader, secured, between_cells, mistakes], [short_leases, large], __doc__))

@@ -122,7 +122,7 @@ def case_members(cell: RelayedCell) -> None:
         expect(b"\nconclave_etcd_revision " in metrics.read(), "the client port has no metrics")
     expect(all(url.startswith("http://") for one in ctl.json("member list")["members"] for url in one["peerURLs"]),
            "a peer URL has another scheme")
-    ctl.refuses(f"member remove {ids[1]:x}", "conclave member remove")
+    ctl.refuses(f"member remove {ids[1]:x}", "use `conclave member`")
     follower = wait_for(cell.followers, DEADLINE_S, "a follower")[0]
     expect("Leadership transferred" in ctl(f"move-leader {ids[follower]:x}"), "move-leader")
     wait_for(lambda: cell.master() == follower, DEADLINE_S, f"replica {follower} as master")

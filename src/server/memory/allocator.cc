@@ -10,6 +10,7 @@
 #include <sys/mman.h>
 #include <sys/prctl.h>
 #include <unistd.h>
+#include <utility>
 
 #include "base/codec/text.h"
 #include "os/read_file.h"
@@ -41,7 +42,8 @@ void allow_huge_pages(bool allowed) {
 // With its own option for huge pages, mimalloc never returns any of them. So it gets a range of addresses that asks for
 // them, and takes it for ordinary memory. If that cannot be reserved, it uses small pages.
 void reserve_huge_pages(size_t bytes) {
-  if (dlsym(RTLD_DEFAULT, "mi_manage_os_memory") == nullptr) return;
+  static bool is_reserved = false;  // A program may load its first state before the server's own Allocator exists.
+  if (std::exchange(is_reserved, true) || dlsym(RTLD_DEFAULT, "mi_manage_os_memory") == nullptr) return;
   const auto in_first_segment = std::make_unique<char>();
   char* const first = in_first_segment.get() - reinterpret_cast<uintptr_t>(in_first_segment.get()) % kSegmentBytes;
   madvise(first, kSegmentBytes, MADV_HUGEPAGE);

@@ -10,13 +10,6 @@
 namespace conclave::server {
 namespace {
 
-// Huge pages cost a busy server 10 to 20 MiB.
-size_t huge_bytes_for(const MemorySettings& settings, bool is_witness) {
-  constexpr size_t kBytesMin = size_t{512} << 20, kBytesMax = size_t{256} << 30;
-  if (is_witness || (settings.bytes != 0 && settings.bytes < kBytesMin)) return 0;
-  return settings.bytes == 0 ? kBytesMax : std::min(settings.bytes, kBytesMax);
-}
-
 // A full tree is often slightly above the limit, since sessions are never refused and the growth of concurrent writes
 // is an estimate. A replica with as much memory as the master must still be able to restart. Earlier releases
 // reserved nothing for deletions.
@@ -25,6 +18,13 @@ bool fits(const state::Service& state, uint64_t limit) {
 }
 
 }  // namespace
+
+// Huge pages cost a busy server 10 to 20 MiB.
+size_t huge_bytes_for(const MemorySettings& settings, bool is_witness) {
+  constexpr size_t kBytesMin = size_t{512} << 20, kBytesMax = size_t{256} << 30;
+  if (is_witness || (settings.bytes != 0 && settings.bytes < kBytesMin)) return 0;
+  return settings.bytes == 0 ? kBytesMax : std::min(settings.bytes, kBytesMax);
+}
 
 MemoryPart::MemoryPart(const MemorySettings& settings, std::shared_ptr<MemoryLimit> limit, bool is_witness,
                        os::World& world, ReplicaPart& replica, NetworkPart& network,

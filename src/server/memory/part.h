@@ -17,6 +17,9 @@
 
 namespace conclave::server {
 
+// Returns the argument for an Allocator.
+size_t huge_bytes_for(const MemorySettings& settings, bool is_witness);
+
 class MemoryPart final : public Part {
  public:
   // References outlive *this.

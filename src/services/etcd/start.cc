@@ -14,6 +14,7 @@
 #include "consensus/factory/factory.h"
 #include "frontend/etcd/core/members.h"
 #include "server/inheritance.h"
+#include "server/memory/part.h"
 #include "server/options.h"
 #include "services/etcd/core/first_state.h"
 #include "services/etcd/meeting.h"
@@ -68,6 +69,7 @@ class Start {
     if (!started)
       return static_cast<ServerExit>(cli::refuse(started.error(), std::to_underlying(ServerExit::cannot_start)));
     if (!configure(/*is_first=*/true)) return ServerExit::configuration;
+    const server::Allocator for_loading(server::huge_bytes_for(configuration_.memory, /*is_witness=*/false));
     process::Process& process =
         process_.emplace("server", process::Options{.log_level = std::string(to_string(configuration_.log.level))});
     started = process.open_log();

@@ -52,6 +52,8 @@ class Cell {
   api::Status why_unreadable() const;
   // The same for one call. During an import, the importing command and the management of the cluster are served.
   api::Status why_refused(const Call& call) const;
+  // This leaves out the reasons that an import gives.
+  api::Status why_absent() const;
   keys::Closure closure() const { return keys::closure_of(keyspace().urls()); }
   // Likewise for what needs the master.
   api::Status why_unavailable() const;
@@ -108,7 +110,6 @@ class Cell {
     Done done;
   };
 
-  api::Status why_absent() const;
   bool has_room_for(size_t bytes) const;
   // Counts a request as in flight, or returns why it is refused.
   api::Status take(size_t bytes);

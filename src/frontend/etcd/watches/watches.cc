@@ -66,8 +66,8 @@ Watches::Stream::Stream(Watches& all, CallPtr its_call)
 void Watches::on_request(const CallPtr& call, api::WatchRequest request) {
   if (!is_readable()) {
     // Clients open the next stream at once, maybe here again.
-    const api::Status status =
-        call->start().needs_leader ? cell_.why_unavailable() : status_of(api::Trouble::timed_out);
+    api::Status status = call->start().needs_leader ? cell_.why_unavailable() : status_of(api::Trouble::timed_out);
+    if (cell_.why_absent().ok()) status = cell_.why_unreadable();  // It is closed for an import.
     call->has_all_requests = true;
     cell_.context().executor.schedule(Duration::millis(200), [call, status] { call->finish(status); });
     return;
