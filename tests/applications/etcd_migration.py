@@ -212,10 +212,11 @@ class MigrationOfKubernetes(Migration, Kubernetes):
     expected = [
         *Kubernetes.expected,
         Expected(NO_HEADERS, "While etcd stops, it can answer a call without gRPC's headers.", "etcd-restart move"),
-        Expected("code = Unavailable desc = (error reading from server|transport is closing)",
-                 "The client does not repeat a write that was in flight at a member that stopped.", STEPS),
-        Expected("compact.go.*required revision has been compacted",
-                 "The API server compacts at a revision from before the rollback, which kept no history.", "rollback"),
+        Expected("code = Unavailable desc = (error reading from server|transport is closing)|etcdserver: request timed",
+                 "The client does not repeat a write that was in flight when the members stopped.", STEPS),
+        Expected("watch chan error: etcdserver: no leader", "The last member outlives the others for a while.", STEPS),
+        Expected("compact.go.*has been compacted|failed calculating etcd digest: The resourceVersion .* is too old",
+                 "Its compactor and its check of the cache use a revision from before the rollback.", "rollback"),
     ]
 
     def relists(self):
