@@ -253,6 +253,17 @@ def mistakes() -> None:
         imported(source.url, cell, "--replace", "--dry-run", says="key too large is too large", code=1)
 
 
+def too_little_room() -> None:
+    with KeysCell(1, settings={"conclave.memory.tree_bytes_max": 4 << 20}) as cell:
+        with running_etcd(cell.directory) as source:
+            cell.start()
+            cell.wait_open()
+            for number in range(5):
+                source.put(b"/large/%d" % number, bytes(1 << 20))
+            imported(source.url, cell, "--dry-run", says="but the cell has room for", code=1)
+            imported(source.url, cell, "--dry-run", "--prefix", "/large/1", says="would import 1 key")
+
+
 def short_leases() -> None:
     """Leases of 2 s live through an import of 6 s, in which the replica in use stands still."""
     with both(3) as (source, cell):
@@ -294,4 +305,5 @@ def large() -> str:
 
 
 if __name__ == "__main__":
-    sys.exit(run_short_or_long([whole, changes, running_reader, secured, between_cells, mistakes], [short_leases, large], __doc__))
+    sys.exit(run_short_or_long([whole, changes, running_reader, secured, between_cells, mistakes, too_little_room],
+                               [short_leases, large], __doc__))

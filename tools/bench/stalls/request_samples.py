@@ -121,7 +121,7 @@ NESTED_PUTS = b"".join(message(success_2=message(txn_4=b"".join(
 ETCD = [
     *(Sample(kind, KEYS) for kind in ("Range", "RangeStream")),
     *(Sample(kind) for kind in ("LeaseLeases", "MemberList", "Alarm", "Status", "Defragment", "Hash", "HashKV",
-                                "Snapshot", "AuthStatus", "UserList", "RoleList")),
+                                "Snapshot", "AuthStatus", "UserList", "RoleList", "ImportStep")),
     *(Sample(kind, message(id_1=7), is_refused=True)
       for kind in ("MemberRemove", "MemberUpdate", "MemberPromote", "MoveLeader")),
     *(Sample(kind, is_refused=True) for kind in ("MemberAdd", "Downgrade", "Import")),
