@@ -12,6 +12,7 @@ from typing import Any, TypeVar
 
 from harness.cache import package_file
 from harness.cases import Failed
+from harness.manual import machines
 from harness.sandbox import ADDRESS
 
 PODS = "10.78.0.0/24"
@@ -36,7 +37,7 @@ def until(what: str, look: Callable[[], T | None], seconds: float = 120) -> T:
         try:
             if found := look():
                 return found
-        except Failed as error:
+        except (Failed, machines.Failed) as error:
             last = f": {error}"
         time.sleep(0.5)
     raise Failed(f"not within {seconds} s: {what}{last}")
@@ -50,6 +51,22 @@ def apply(*objects: dict[str, Any]) -> None:
     run("kubectl", "apply", "--filename=-", stdin=json.dumps({"apiVersion": "v1", "kind": "List", "items": objects}))
 
 
+def configure_containerd(folder: pathlib.Path) -> str:
+    """Writes the settings of containerd and of the pods' network, and returns the path of the former."""
+    (folder / "cni").mkdir()
+    (folder / "cni/pods.conflist").write_text(json.dumps({"cniVersion": "1.0.0", "name": "pods", "plugins": [
+        {"type": "ptp", "ipam": {"type": "host-local", "subnet": PODS, "routes": [{"dst": "0.0.0.0/0"}]}}]}))
+    (folder / "containerd.toml").write_text(f"""version = 2
+        [plugins."io.containerd.grpc.v1.cri"]
+        sandbox_image = "{PAUSE}"
+        restrict_oom_score_adj = true
+        cni = {{ bin_dir = "{package_file('usr/lib/cni')}", conf_dir = "{folder / 'cni'}" }}
+        [plugins."io.containerd.internal.v1.opt"]
+        path = "/var/lib/containerd/opt"
+        """)
+    return str(folder / "containerd.toml")
+
+
 class Cluster:
     def __init__(self, work: pathlib.Path, pause: pathlib.Path) -> None:
         """`pause`: the archive of an image PAUSE, whose program does nothing. Sets KUBECONFIG."""
@@ -58,7 +75,7 @@ class Cluster:
         self.processes: dict[str, subprocess.Popen[bytes]] = {}
         self.access = self.write_access()
         os.environ.update(KUBECONFIG=self.access, KUBECACHEDIR=str(self.folder / "cache"))
-        self.start_containerd()
+        self.start("containerd", "--config", configure_containerd(self.folder))
         self.start_control_plane()
         self.load(pause)
         self.start_node()
@@ -88,19 +105,6 @@ class Cluster:
                                                       "certificate-authority": str(certificate)}}],
             "users": [{"name": "admin", "user": {"token": token}}],
             "contexts": [{"name": "test", "context": {"cluster": "test", "user": "admin"}}]})
-
-    def start_containerd(self) -> None:
-        (self.folder / "cni").mkdir()
-        self.write("cni/pods.conflist", {"cniVersion": "1.0.0", "name": "pods", "plugins": [
-            {"type": "ptp", "ipam": {"type": "host-local", "subnet": PODS, "routes": [{"dst": "0.0.0.0/0"}]}}]})
-        self.start("containerd", "--config", self.write("containerd.toml", f"""version = 2
-            [plugins."io.containerd.grpc.v1.cri"]
-            sandbox_image = "{PAUSE}"
-            restrict_oom_score_adj = true
-            cni = {{ bin_dir = "{package_file('usr/lib/cni')}", conf_dir = "{self.folder / 'cni'}" }}
-            [plugins."io.containerd.internal.v1.opt"]
-            path = "/var/lib/containerd/opt"
-            """))
 
     def start_store(self) -> list[str]:
         """Returns the API server's flags for it."""

@@ -1,6 +1,6 @@
 #!/usr/bin/python3
-"""docs/develop/kubernetes.md, typed as it stands: a cell of three machines is the only store of a Kubernetes with one
-node. It needs root, and `./dev test --long kubernetes` runs it.
+"""Types the second half of docs/develop/kubernetes.md: an external cell of three machines is the only store of a
+Kubernetes with one node. It needs root, and `./dev test --long kubernetes` runs it.
 
 Prints the cases and `N passed, M failed`.
 """
@@ -14,14 +14,13 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.append(str(ROOT / "tools/image"))
 
 from cluster import PAUSE, Cluster, apply, get, run, until
+from external_cell import FILES, ExternalCell
 from harness import sandbox
 from harness.cases import expect, run_cases
-from harness.cell import conclave_binary, four_letter_word
+from harness.cell import four_letter_word
 from harness.etcdctl import Etcdctl
 from harness.keys_cell import running_etcd
-from harness.manual.cells import start_cell
 from harness.manual.machines import network
-from harness.manual.page import Page
 from peer_images import archive_of
 from terminal import IDLE, WORK, Terminal
 
@@ -33,44 +32,26 @@ nodeRegistration: {imagePullPolicy: Never, ignorePreflightErrors: [SystemVerific
 """
 
 
-def plug_in(machines):
-    """Connects the sandbox to the switch of the machines."""
-    pid = run("pgrep", "-P", str(machines[0].shell.pid)).strip()
-    for command in (f"ip link add uplink type veth peer name outside netns {pid}", "ip link set uplink up",
-                    "ip address add 10.0.0.100/24 dev uplink",
-                    f"nsenter --net --target {pid} ip link set outside master switch up"):
-        run(*command.split())
-
-
 class ClusterOnCell(Cluster):
     def __init__(self, machines):
-        self.machines, self.page, self.terminal = machines, Page("develop/kubernetes.md"), Terminal()
+        self.machines, self.terminal = machines, Terminal()
         super().__init__(WORK, archive_of(IDLE))
 
     def start_store(self):
-        page, terminal, files = self.page, self.terminal, pathlib.Path("/etc/kubernetes/pki/conclave")
-        terminal.type(f"export KUBECONFIG={self.access} PATH={conclave_binary().parent}:$PATH")
-        page.type(terminal)
-        for machine in self.machines:
-            machine.write("authority.pem", (files / "authority.pem").read_text())
-            for suffix in ("pem", "key"):
-                machine.write(f"replica.{suffix}", (files / f"{machine.address}.{suffix}").read_text())
-        page.type(*self.machines)
-        start_cell(self.machines, *page.take("toml").text.split("\n\n"))
-        page.type(terminal)
+        self.terminal.type(f"export KUBECONFIG={self.access}")
+        cell = ExternalCell(self.machines, self.terminal)
+        version = run("kubeadm", "version", "--output=short").strip().split("-")[0]
+        self.terminal.write("kubeadm.yaml", f"{cell.configuration}kubernetesVersion: {version}\n{SANDBOX_OPTIONS}")
+        self.terminal.type("kubeadm init phase preflight --config kubeadm.yaml")
 
         with running_etcd(WORK) as old:
             self.start_api_server([f"--etcd-servers={old.url}"])
             run("kubectl", "create", "configmap", "moved")
             self.moved = get("configmap", "moved")
             self.stop_api_server()
-            Etcdctl(old.url)(f"snapshot save {files}/etcd.db")
-        page.type(terminal)
-
-        version = run("kubeadm", "version", "--output=short").strip().split("-")[0]
-        terminal.write("kubeadm.yaml", f"{page.take('yaml').text}kubernetesVersion: {version}\n{SANDBOX_OPTIONS}")
-        page.type(terminal)
-        self.store = page.take("text").text.split()
+            Etcdctl(old.url)(f"snapshot save {FILES}/etcd.db")
+        cell.import_snapshot()
+        self.store = cell.flags()
         return self.store
 
     def stop_api_server(self):
@@ -93,12 +74,9 @@ def scale_to(count):
 
 def store():
     with network(3) as machines:
-        plug_in(machines)
         cluster = ClusterOnCell(machines)
         try:
-            cluster.page.type(cluster.terminal)
-            cluster.page.type(cluster.terminal)
-            cluster.page.done()
+            expect(run("kubectl", "get", "--raw=/readyz/etcd") == "ok", "the API server's store is not ready")
             expect(get("configmap", "moved") == cluster.moved, "an object has changed in the import")
             first = scale_to(2)
             master = next(one for one in machines if "leader" in (four_letter_word(2181, "srvr", 5, one.address) or ""))

@@ -50,7 +50,8 @@ long_races() {
 long_kubernetes() {
   setup_groups full image containers && need_programs kubectl kubelet coredns && build_preset release conclave &&
     "$PYTHON" -B -u "$ROOT/tests/system/coredns_test.py" &&
-    as_root env PATH="$PATH" "$PYTHON" -B -u "$ROOT/tests/containers/store_test.py"
+    as_root env PATH="$PATH" "$PYTHON" -B -u "$ROOT/tests/containers/store_test.py" &&
+    as_root env PATH="$PATH" "$PYTHON" -B -u "$ROOT/tests/containers/kubeadm_test.py"
 }
 
 long_applications() {
