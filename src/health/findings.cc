@@ -60,6 +60,9 @@ class Checks {
   // --- the cell
 
   void check_master() {
+    if (cell_.is_rolled_back())
+      return add("master", true, cell_.verdict(),
+                 "When `conclave etcd rollback` has succeeded, restart all members with etcd.");
     if (has_quorum()) return check_members(cell_.master()->status);
     if (cell_.healthy() && cell_.master() != nullptr) return;  // check_replica reports that it permits no checks.
     const auto is_of_disk = [](const Problem& problem) { return problem.cause <= Cause::disk_full; };

@@ -86,8 +86,12 @@ CellReport::Voters CellReport::voters() const {
           .all = leader.voters.value_or(std::ssize(replicas))};
 }
 
+bool CellReport::is_rolled_back() const {
+  return std::ranges::any_of(replicas, [](const ReplicaReport& one) { return one.status.services.is_rolled_back; });
+}
+
 bool CellReport::healthy() const {
-  if (spans_cells() || named_are_out) return false;
+  if (is_rolled_back() || spans_cells() || named_are_out) return false;
   if (master() == nullptr) return leaders().empty() && master_elsewhere;
   // A master that reports only its role would step down without a quorum.
   return master()->status.detail == admin::Detail::role || voters().up > voters().all / 2;
@@ -97,6 +101,7 @@ std::string CellReport::verdict() const {
   if (spans_cells())
     return "these replicas belong to different cells: --wide shows the identity of each replica's cell";
   if (!has_answer()) return "no replica could be queried";
+  if (is_rolled_back()) return "the cell serves no clients, because it is rolled back to etcd";
   const auto leading = leaders();
   if (leading.empty())
     return master_elsewhere ? "there is a master, but it is not among the queried replicas" : "no master";

@@ -79,6 +79,7 @@ struct CellReport {
   bool spans_cells() const;
   // One master, and it or we see a majority of the cell.
   bool healthy() const;
+  bool is_rolled_back() const;
   // One sentence: who is master, or what is wrong.
   std::string verdict() const;
   // Adds the reason for each replica that does not work.

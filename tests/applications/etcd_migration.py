@@ -145,7 +145,7 @@ class Migration:
         """Returns how often each watcher has listed its keys again."""
         return {f"probe {watcher.number}": watcher.relists for watcher in self.probe.watchers}
 
-    def restart(self, first=lambda: None, last=None):
+    def restart(self, first, last):
         """Restarts all members, prints the probe's pause, and returns the watchers that had to list again."""
         service, probe, before = self.service, self.probe, self.relists()
         began, began_cpu_s, load = time.monotonic(), service.cpu_s(), os.getloadavg()[0]
@@ -169,9 +169,9 @@ class Migration:
     def watches_ended_by_etcd(self):
         return 0
 
-    def restart_without_relists(self, last=None):
+    def restart_without_relists(self, first=lambda: None, last=None):
         revision, ended = self.probe.watchers[0].revision, self.watches_ended_by_etcd()
-        relisted = self.restart(last=last)
+        relisted = self.restart(first, last)
         if len(relisted) > self.watches_ended_by_etcd() - ended:
             self.problems.append(f"these watchers have listed their keys again: {relisted}")
         for number in self.service.members:  # This fails if the history is lost.
@@ -201,7 +201,7 @@ class Migration:
     def fault_rollback(self):
         service = self.service
         service.runs_conclave = False
-        self.restart(lambda: service.conclave(2, "etcd", "rollback", "--data-dir", service.data(2)))
+        self.restart_without_relists(lambda: service.conclave(2, "etcd", "rollback", "--data-dir", service.data(2)))
         for number in service.members:
             shutil.rmtree(service.data(number) / "member/conclave")
 
@@ -215,8 +215,6 @@ class MigrationOfKubernetes(Migration, Kubernetes):
         Expected("code = Unavailable desc = (error reading from server|transport is closing)|etcdserver: request timed",
                  "The client does not repeat a write that was in flight when the members stopped.", STEPS),
         Expected("watch chan error: etcdserver: no leader", "The last member outlives the others for a while.", STEPS),
-        Expected("compact.go.*has been compacted|failed calculating etcd digest: The resourceVersion .* is too old",
-                 "Its compactor and its check of the cache use a revision from before the rollback.", "rollback"),
     ]
 
     def relists(self):

@@ -174,9 +174,8 @@ def move_and_return(etcd, secure):
 
             first.api.add_user("later", PASSWORD, "later")
             first.api.call("lease/grant", ID=LEASE + 4, TTL=600)
-            write()  # A watcher that has not seen the last revision would have to list its keys again.
-            watcher.wait_lines(len(written))
-            before = contents(first.api)
+            write()
+            before = contents(first.api) | history(first.api)
             second.roll_back()
             expect(not any(member.is_fenced() or member.serves() for member in members), "the cell still serves")
             cluster.kill()
@@ -184,13 +183,14 @@ def move_and_return(etcd, secure):
                 cluster.begin(program)
                 expect_access(cluster, secure)
                 for member in members:
-                    expect_equal(before | identities[member], contents(member.api) | identity(member),
+                    expect_equal(before | identities[member],
+                                 contents(member.api) | history(member.api) | identity(member),
                                  f"after the rollback, with {program} on {member.name}")
                 if secure:
                     Api(first.api.port, cluster.tls).log_in("later", PASSWORD)
                 write()
                 expect(watcher.wait_lines(len(written)) == written, f"the watch has a gap: {watcher.lines()}")
-                before = contents(first.api)
+                before = contents(first.api) | history(first.api)
                 cluster.kill()
 
 
@@ -321,10 +321,95 @@ def restored_snapshots():
             expect(next(messages).get("compact_revision"), "a watcher does not notice the restore")
 
 
+def recovery_without_quorum():
+    """Nobody can log in, so the snapshot comes from a member's directory, or from a backup."""
+    with Cluster() as cluster:
+        first = cluster.members[0]
+        cluster.begin(ETCD_35)
+        fill(first.api)
+        first.api.enable_authentication(PASSWORD)
+        cluster.log_in("root", PASSWORD)
+        first.api.put(b"before the move")
+        cluster.stop()
+        cluster.begin(CONCLAVE)
+        cluster.log_in("root", PASSWORD)
+        first.api.put(b"in the backup")
+        in_backup = contents(first.api)
+        first.conclave("backup", "save", "cell.backup")
+        first.api.put(b"in the cell")
+        newest = contents(first.api)
+        database = first.data_dir / "member/snap/db"
+        wait_for(lambda: not database.exists(), DEADLINE_S, "etcd's outdated database is renamed")
+        cluster.kill()
+        for name, source, wanted in (("directory.db", ("--data-dir", first.data_dir), newest),
+                                     ("backup.db", ("--backup", "cell.backup"), in_backup)):
+            first.conclave("etcd", "snapshot", name, *source)
+            expect("exists" in first.conclave("etcd", "snapshot", name, *source, code=2), "it has replaced a file")
+            for member in cluster.members:
+                restore(member, first.directory / name)
+            cluster.begin(CONCLAVE)
+            expect_access(cluster, has_logins=True)
+            expect_equal(wanted, contents(first.api), f"after the restore of {name}")
+            cluster.kill()
+
+
+def misplaced_restores():
+    """Neither may start a member with other data than the operator has restored."""
+    with Cluster(1) as cluster:
+        member, = cluster.members
+        cluster.begin(CONCLAVE)
+        member.api.put(b"key", b"saved")
+        Etcdctl(member.api.url)(f"snapshot save {member.directory / 'keys.db'}")
+        member.conclave("backup", "save", "cell.backup")
+        wait_for((member.data_dir / "member/conclave/ETCD_DATABASE_RETIRED").exists, DEADLINE_S, "a marker")
+        cluster.stop()
+        database = member.data_dir / "member/snap/db"
+        database.parent.mkdir(exist_ok=True)
+        shutil.copy(member.directory / "keys.db", database)
+        member.start(CONCLAVE)
+        member.expect_exit(1, "replace the whole folder")
+        database.unlink()
+        cluster.begin(CONCLAVE)
+        cluster.stop()
+        shutil.rmtree(member.data_dir)
+        member.conclave("backup", "restore", "cell.backup", "--data", member.data_dir)
+        member.start(CONCLAVE)
+        member.expect_exit(1, "conclave etcd snapshot")
+
+
+def separate_directories():
+    """The WAL has its own directory, and `member/snap` is a link. The member moves in, back, and in again."""
+    with Cluster(1) as cluster:
+        member, = cluster.members
+        member.settings["wal-dir"] = str(member.directory / "wal")
+        snap, elsewhere = member.data_dir / "member/snap", member.directory / "elsewhere"
+        cluster.begin(ETCD_35)
+        fill(member.api)
+        member.api.put(b"last")
+        cluster.stop()
+        snap.rename(elsewhere)
+        snap.symlink_to(elsewhere)
+        cluster.begin(CONCLAVE)
+        member.api.put(b"in the cell")
+        wanted = contents(member.api) | history(member.api)
+        member.roll_back()
+        for command, code in (("status", 1), ("doctor", 3)):
+            expect("rolled back" in member.conclave(command, code=code), f"{command} does not name the rollback")
+        expect(member.probe("/health?serializable=true")[0] == 200 and member.probe("/health")[0] == 503,
+               "a member that is rolled back must be live, but not healthy")
+        for program in (ETCD_35, CONCLAVE):
+            cluster.stop()
+            shutil.rmtree(member.data_dir / "member/conclave", ignore_errors=True)
+            cluster.begin(program)
+            expect_equal(wanted, contents(member.api) | history(member.api), f"as {program}")
+        expect(snap.is_symlink(), "the rollback has replaced the link")
+
+
 CASES = {**{f"from {etcd}, {kind}": functools.partial(move_and_return, etcd, secure)
             for etcd in (ETCD_34, ETCD_35) for kind, secure in (("plain", False), ("with TLS and logins", True))},
          **{case.__name__: case
-            for case in (new_cluster, lost_security_settings, commands_without_options, restored_snapshots)}}
+            for case in (new_cluster, lost_security_settings, commands_without_options, restored_snapshots,
+                         recovery_without_quorum, misplaced_restores, separate_directories)}}
 
 if __name__ == "__main__":
     sys.exit(run_chosen(CASES, __doc__))

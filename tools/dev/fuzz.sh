@@ -32,6 +32,7 @@ tls               4000  640
 sasl             36000  256
 file_nodes       36000  256
 mirror           10000  256
+etcd_files       10000  1024
 snapshot         24000   96
 journal          20000   96
 apache_messages 240000  320

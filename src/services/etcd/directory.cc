@@ -15,6 +15,7 @@ namespace fs = std::filesystem;
 
 constexpr const char* kReplicaFolder = "conclave";
 constexpr const char* kRolledBackFile = "ROLLED_BACK";
+constexpr const char* kRetiredFile = "ETCD_DATABASE_RETIRED";
 
 std::unexpected<Error> failure(const fs::path& path, const std::error_code& error) {
   return fail(ErrorKind::io, fmt::format("{}: {}", path.string(), error.message()));
@@ -41,7 +42,9 @@ Result<std::vector<fs::path>> Directory::wal_files() const {
   return files;
 }
 
+// A journal in the WAL directory is only a remnant once the replica's own directory has been deleted.
 bool Directory::has_replica_data() const {
+  if (std::error_code ignored; !fs::exists(replica_, ignored)) return false;
   server::ReplicaSettings settings;
   settings.data_directory = replica_;
   settings.journal_directory = journal_;
@@ -55,7 +58,8 @@ Result<> Directory::remove_replica_data() const {
     if (!fs::exists(folder, error)) continue;
     const auto files = os::Files::open_directory(folder);
     if (!files) return std::unexpected(files.error());
-    for (const char* const name : {"snapshots", "journal", "journal.new", "peer_progress", kRolledBackFile}) {
+    for (const char* const name :
+         {"snapshots", "journal", "journal.new", "peer_progress", kRetiredFile, kRolledBackFile}) {
       if (fs::remove_all(folder / name, error); error) return failure(folder / name, error);
       if (auto synced = (*files)->sync_directory(""); !synced) return synced;
     }
@@ -63,12 +67,48 @@ Result<> Directory::remove_replica_data() const {
   return {};
 }
 
+Result<> Directory::retire_database() const {
+  std::error_code error;
+  if (fs::exists(database(), error)) {
+    const auto files = os::Files::open_directory(snap_);
+    if (!files) return std::unexpected(files.error());
+    if (auto renamed = env::put_in_place(**files, "db", "db.outdated"); !renamed) return renamed;
+  }
+  return write_file(replica_ / kRetiredFile, "");
+}
+
+bool Directory::has_retired_database() const {
+  std::error_code ignored;
+  return fs::exists(replica_ / kRetiredFile, ignored);
+}
+
+// The folders stay, because they may be links or mount points.
+Result<> Directory::remove_etcd_files() const {
+  auto outdated = wal_files();
+  if (!outdated) return std::unexpected(outdated.error());
+  std::error_code error;
+  for (fs::directory_iterator at(snap_, error), end; !error && at != end; at.increment(error)) {
+    if (!at->is_directory(error)) outdated->push_back(at->path());
+  }
+  outdated->push_back(replica_ / kRetiredFile);
+  for (const fs::path& path : *outdated) {
+    if (fs::remove(path, error); error) return failure(path, error);
+  }
+  const auto files = os::Files::open_directory(replica_);
+  return files ? (*files)->sync_directory("") : std::unexpected(files.error());
+}
+
 Result<std::optional<Record>> Directory::read_record() const {
   const fs::path path = wal_ / kFenceFile;
   std::error_code error;
   if (!fs::exists(path, error)) return error ? failure(path, error) : Result<std::optional<Record>>();
   const auto bytes = os::read_whole_file(path);
-  if (!bytes) return fail(ErrorKind::io, fmt::format("{} {}", path.string(), bytes.error().message));
+  if (!bytes)
+    return fail(
+        ErrorKind::io,
+        fmt::format(
+            "{} {}. If another user has run the server, correct the owner of the data directory with `chown -R`",
+            path.string(), bytes.error().message));
   if (auto record = decode_record(*bytes)) return record;
   return fail(ErrorKind::corrupt, path.string() +
                                       " is damaged, or was written by a later release: remove this member, and add it "

@@ -33,6 +33,12 @@ class Directory {
   // Deletes the files of a replica that has never run, or was rolled back. REQUIRES: the caller has locked them.
   Result<> remove_replica_data() const;
 
+  // Renames etcd's database, so that nobody takes it for a backup. One that appears later is from a restore.
+  Result<> retire_database() const;
+  bool has_retired_database() const;
+  // Makes room for the files of a rollback.
+  Result<> remove_etcd_files() const;
+
   Result<std::optional<Record>> read_record() const;
   Result<> write_record(const Record& record) const;
   // Lets etcd start. The replica's files count as outdated from then on.

@@ -62,6 +62,11 @@ Result<EtcdData> EtcdData::open(const Directory& directory) {
   return data;
 }
 
+bool EtcdData::has_database(const Directory& directory) {
+  EtcdData data;
+  return data.open_database(directory) && data.database_.applied != 0;
+}
+
 Report EtcdData::report() const {
   Report report{.stage = Stage::etcd,
                 .cluster = log_.identity.cluster_id,

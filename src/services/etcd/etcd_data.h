@@ -19,6 +19,9 @@ class EtcdData {
   // An empty directory has an empty state. The errors name the cure.
   static Result<EtcdData> open(const Directory& directory);
 
+  // etcd leaves an empty database behind when it fails to start, which does not count.
+  static bool has_database(const Directory& directory);
+
   bool is_empty() const { return !reader_.has_value(); }
   const Passwords& passwords() const { return database_.passwords; }
   const Log& log() const { return log_; }

@@ -36,6 +36,8 @@ Result<> MemberPart::start() {
 
 void MemberPart::describe(wire::admin::ReplicaStatus* status) const {
   status->services.runs_as_etcd = true;
+  status->services.is_rolled_back =
+      keys::closure_of(replica_.replica().state().keyspace().urls()) == keys::Closure::rollback;
   status->configured_voters.clear();  // It never bootstraps a cell from its configuration.
 }
 
@@ -62,6 +64,16 @@ void MemberPart::tick() {
   if (record_.is_rolled_back || !replica.serving() ||
       keys::closure_of(replica.state().keyspace().urls()) == keys::Closure::rollback)
     return;
+  const bool needs_database = record_.has_first_state && replica.status().snapshot == Index();
+  if (!needs_database && !std::exchange(has_retired_database_, true)) {
+    worker_.submit(
+        [&directory = directory_] {
+          const auto retired = directory.has_retired_database() ? Result<>() : directory.retire_database();
+          if (!retired)
+            log::warning("etcd", "cannot rename etcd's outdated database", {{"reason", retired.error().message}});
+        },
+        [] {});
+  }
   Members now = members();
   const Member* const self = find(now, record_.member);
   if (now == record_.members || self == nullptr || self->replica != replica.id().value) return;

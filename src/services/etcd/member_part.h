@@ -30,6 +30,7 @@ class MemberPart final : public server::Part {
   const bool peers_use_tls_;
   os::Worker worker_{world_.loop(), "etcd-files"};
   std::unique_ptr<Rollback> rollback_;
+  bool has_retired_database_ = false;
   env::TimerId timer_ = 0;
 };
 

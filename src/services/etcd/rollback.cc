@@ -22,6 +22,7 @@ namespace fs = std::filesystem;
 constexpr Duration kLookInterval = Duration::millis(100);
 constexpr Duration kRetryAfter = Duration::seconds(5);
 constexpr std::string_view kRolledBack = "rolled back";  // It takes the place of the member's URLs.
+constexpr uint64_t kHistoryBytesMax = 256 << 20;         // It counts against etcd's quota.
 constexpr size_t kQueuedBytesMax = 16 << 20;
 // The cell may hold elections, and serve, between the request and the seal.
 constexpr uint64_t kTermsAhead = 1 << 16, kEntriesAhead = 1 << 24;
@@ -43,14 +44,7 @@ class Rollback::Output {
 
  private:
   Result<> begin() {
-    auto outdated = directory_.wal_files();
-    if (!outdated) return std::unexpected(outdated.error());
-    outdated->push_back(directory_.snap());
-    for (const fs::path& path : *outdated) {
-      std::error_code error;
-      if (fs::remove_all(path, error); error)
-        return fail(ErrorKind::io, fmt::format("{}: {}", path.string(), error.message()));
-    }
+    if (auto removed = directory_.remove_etcd_files(); !removed) return removed;
     auto files = os::Files::open_directory(directory_.snap());
     if (!files) return std::unexpected(files.error());
     files_ = *std::move(files);
@@ -130,7 +124,8 @@ std::optional<Rollback::Seal> Rollback::seal() const {
   const nlohmann::json json =
       parse_json(announcements.at(keys::kClosureMember).substr(keys::kClosedForRollback.size()));
   Seal seal{{number_of(field(json, "index")), number_of(field(json, "term")), api::ConfState()},
-            members_from(field(json, "members")).value_or(Members())};
+            members_from(field(json, "members")).value_or(Members()),
+            static_cast<int64_t>(number_of(field(json, "historyFrom")))};
   for (const Member& member : seal.members) {
     (member.is_learner ? seal.snapshot.conf_state->learners : seal.snapshot.conf_state->voters).push_back(member.id);
   }
@@ -165,7 +160,8 @@ void Rollback::begin() {
   if (const auto why = objection()) return answer(kRefused, *why);
   const nlohmann::json json{{"index", replica_.status().applied.value + kEntriesAhead},
                             {"term", replica_.state().last_zxid().epoch().value + kTermsAhead},
-                            {"members", to_json(members_())}};
+                            {"members", to_json(members_())},
+                            {"historyFrom", replica_.state().keyspace().compaction_for(kHistoryBytesMax)}};
   announce(keys::kClosureMember, std::string(keys::kClosedForRollback) + json_text(json));
 }
 
@@ -209,6 +205,7 @@ void Rollback::begin_writing(const Seal& seal) {
   frontend::etcd::DatabaseFile::Extras extras{
       .index = seal.snapshot.index,
       .keeps_authentication = true,
+      .history_from = seal.history_from,
       .term = seal.snapshot.term,
       .conf_state = json_text({{"voters", roles.voters}, {"learners", roles.learners}})};
   for (Member member : seal.members) {

@@ -40,6 +40,7 @@ class Rollback {
   struct Seal {
     api::WalSnapshot snapshot;
     Members members;
+    int64_t history_from = 0;
   };
   class Output;
   enum class Progress : uint8_t { idle, writing, written };

@@ -16,6 +16,7 @@
 #include "server/inheritance.h"
 #include "server/memory/part.h"
 #include "server/options.h"
+#include "server/replica/zookeeper_data.h"
 #include "services/etcd/core/first_state.h"
 #include "services/etcd/meeting.h"
 #include "services/etcd/member_part.h"
@@ -73,8 +74,11 @@ class Start {
     process::Process& process =
         process_.emplace("server", process::Options{.log_level = std::string(to_string(configuration_.log.level))});
     started = process.open_log();
-    for (const std::string& line : warnings_)
-      log::warning("config", line.starts_with("warning: ") ? line.substr(line.find(' ') + 1) : line);
+    for (std::string line : warnings_) {
+      constexpr std::string_view kLevel = "warning: ";  // The log has its own.
+      if (const size_t at = line.find(kLevel); at != std::string::npos) line.erase(at, kLevel.size());
+      log::warning("config", line);
+    }
     if (started) started = begin(process);
     if (started && !record_) return ServerExit::stopped;
     if (started && !configure(/*is_first=*/false)) return ServerExit::configuration;
@@ -105,15 +109,21 @@ class Start {
           fmt::format("the replica's data in {} is missing, and etcd's files are outdated: {}, or restore a snapshot",
                       directory_.replica().string(), kReplaceMember));
     }
+    if (is_replica() && directory_.has_retired_database() && EtcdData::has_database(directory_)) {
+      return fail(ErrorKind::invalid_argument,
+                  fmt::format("{} was copied into the directory of a replica. To restore it, replace the whole folder "
+                              "`member`. To keep the replica's data, delete that file",
+                              directory_.database().string()));
+    }
     if (is_replica()) {
       own_ = {.cluster = record_->cluster, .member = record_->member, .members = record_->members};
     } else if (auto read = read_etcd_data(); !read) {
       return read;
     }
     if (!settings_.forces_new_cluster || own_.members.size() == 1) return {};
-    return fail(ErrorKind::unsupported,
-                "--force-new-cluster is not supported: start without it, save a snapshot, which needs no "
-                "quorum, and restore that with `etcdutl snapshot restore`");
+    return fail(ErrorKind::unsupported, is_replica() ? "--force-new-cluster is not supported: run `conclave etcd "
+                                                       "snapshot`, and restore its file with `etcdutl snapshot restore`"
+                                                     : "--force-new-cluster is not supported: run etcd with it first");
   }
 
   Result<> read_etcd_data() {
@@ -126,6 +136,14 @@ class Start {
       return fail(ErrorKind::not_found,
                   fmt::format("the member {:x} has been removed from its cluster, or has never caught up: {}",
                               own_.member, kReplaceMember));
+    }
+    server::ReplicaSettings as_replica;
+    as_replica.data_directory = settings_.data_dir;
+    if (server::has_cell_data(as_replica)) {
+      return fail(ErrorKind::invalid_argument,
+                  settings_.data_dir +
+                      " has the data of `conclave server`. To restore a backup, convert it with `conclave etcd "
+                      "snapshot`, and restore that with `etcdutl snapshot restore`");
     }
     own_ = {.members = initial_members(settings_.initial_cluster, settings_.token)};
     own_.cluster = initial_cluster_id(own_.members);
@@ -202,10 +220,14 @@ class Start {
     // A port that cannot be opened must be found while etcd can still return.
     std::vector<env::Address> addresses = configuration_.etcd.options.listen;
     addresses.push_back({"127.0.0.1", static_cast<uint16_t>(admin_port_)});
+    for (const api::Url& url : metrics_listeners(configuration_.etcd)) addresses.push_back(url.address);
+    std::vector<std::unique_ptr<env::Listener>> tried;
     for (const env::Address& address : addresses) {
-      if (const auto tried = process.world().network().listen(address, [](auto) {}); !tried)
-        return std::unexpected(tried.error());
+      auto listener = process.world().network().listen(address, [](auto) {});
+      if (!listener) return std::unexpected(listener.error());
+      tried.push_back(*std::move(listener));
     }
+    tried.clear();
     introduce_self();
     auto record = meet(process, configuration_, directory_, *data_,
                        {own_, record_, directory_.read_former_record(), settings_.is_joining});

@@ -125,6 +125,7 @@ void fields(Is<Services> auto& of, auto& field) {
   field("lock_addresses", of.lock_addresses);
   field("has_etcd", of.has_etcd);
   field("runs_as_etcd", of.runs_as_etcd);
+  field("is_rolled_back", of.is_rolled_back);
   field("has_super_user", of.has_super_user);
   field("refuses_connections", of.refuses_connections);
   field("without_tls", of.without_tls);

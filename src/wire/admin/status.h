@@ -123,7 +123,8 @@ struct PeerTrust {
 struct Services {
   std::string lock_addresses = {};  // of all members, as --servers takes them
   bool has_etcd = false;
-  bool runs_as_etcd = false;  // It has only the settings that etcd's flags give it.
+  bool runs_as_etcd = false;    // It has only the settings that etcd's flags give it.
+  bool is_rolled_back = false;  // to etcd, so it serves no clients
   bool has_super_user = false;
   bool refuses_connections = false;
   std::string without_tls = {};  // It lists the ports that other machines can use without TLS.

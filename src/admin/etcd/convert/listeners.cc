@@ -61,8 +61,10 @@ bool convert_listeners(Conversion& c, const OwnMember& self) {
     if (is_same_port(url, chosen)) {
       hosts.insert(listen_host(url));
     } else {
-      c.warn(kName, fmt::format("{} is not converted: all addresses share the port and scheme of {}", url.text(),
-                                chosen.text()));
+      const std::string why =
+          fmt::format("{} is not converted: all addresses share the port and scheme of {}", url.text(), chosen.text());
+      // A server that takes etcd's place gives the operator no other chance to notice it.
+      self.placement != nullptr ? c.require_consent(kName, why) : c.warn(kName, why);
     }
   }
   c.set_number("etcd.port", chosen.address.port);

@@ -69,7 +69,7 @@ Bytes DatabaseFile::next(Budget& budget) {
   return bytes;
 }
 
-// The last revision is the compacted one, from which a watch may still start. So its deletions belong in the file.
+// A watch may still start from the compacted revision, so its deletions belong in the file.
 bool DatabaseFile::write(Budget& budget) {
   if (pass_.stage == Stage::auth) {
     if (extras_.keeps_authentication) {
@@ -88,15 +88,15 @@ bool DatabaseFile::write(Budget& budget) {
   }
   if (pass_.stage == Stage::keys) {
     if (!keys_.read(budget, [&](const keys::Entry& entry) { add_version(entry, budget); })) return false;
-    pass_.stage = Stage::deletions;
+    pass_.stage = Stage::changes;
     pass_.next = first_change_;
   }
-  if (pass_.stage == Stage::deletions) {
+  if (pass_.stage == Stage::changes) {
     for (; pass_.next < end_of_changes_; ++pass_.next, budget.spend(cost::kStep)) {
       if (budget.is_spent()) return false;
       const keys::Version& change = keyspace_.change(pass_.next);
       const bool is_gone = change.is_deletion() && change.key->at({.revision = revision_}) == nullptr;
-      if (is_gone) add_version(change.entry(), budget);
+      if (is_gone || change.mod_revision > revision_) add_version(change.entry(), budget);
     }
     end_bucket("key", Stage::leases);
   }

@@ -1,6 +1,7 @@
 // Writes the current keys, leases and users as etcd's database (docs/internals/formats/etcd_files.md), in slices. Pure.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <deque>
 #include <map>
@@ -20,6 +21,7 @@ class DatabaseFile {
   struct Extras {
     uint64_t index = 0;
     bool keeps_authentication = false;
+    int64_t history_from = INT64_MAX;  // The file is compacted at this revision, or the nearest possible one.
     // A snapshot has none of these, because etcd's restore writes its own.
     uint64_t term = 0;
     std::string conf_state = {};
@@ -28,7 +30,7 @@ class DatabaseFile {
 
   DatabaseFile(const keys::Keyspace& keyspace, Extras extras)
       : keyspace_(keyspace),
-        revision_(keyspace.revision()),
+        revision_(std::min(std::max({extras.history_from, keyspace.compacted(), int64_t{1}}), keyspace.revision())),
         extras_(std::move(extras)),
         first_change_(keyspace.first_change_of(revision_)),
         end_of_changes_(keyspace.end_of_revisions()),
@@ -46,7 +48,7 @@ class DatabaseFile {
   uint64_t bytes_left() const { return left_; }
 
  private:
-  enum class Stage : uint8_t { auth, roles, users, keys, deletions, leases };
+  enum class Stage : uint8_t { auth, roles, users, keys, changes, leases };
   struct Pass {
     bolt::Writer writer;
     Stage stage = Stage::auth;
@@ -72,9 +74,9 @@ class DatabaseFile {
   void end_file();
 
   const keys::Keyspace& keyspace_;
-  const int64_t revision_;
+  const int64_t revision_;  // at which the file is compacted
   const Extras extras_;
-  const uint64_t first_change_, end_of_changes_;  // of that revision
+  const uint64_t first_change_, end_of_changes_;  // from that revision on
   const size_t lease_count_;
   const keys::RangeRequest request_{.key = Bytes(keys::Span::kToTheEnd),
                                     .range_end = Bytes(keys::Span::kToTheEnd),

@@ -20,8 +20,10 @@ bool has_parameter(std::string_view query, std::string_view wanted) {
 // Liveness probes use both parameters, so that a replica is not restarted for a lost quorum or a full memory.
 Page health(const Calls& calls, std::string_view query) {
   const Cell& cell = calls.cell();
-  const api::Status status = has_parameter(query, "serializable=true") ? cell.why_unreadable() : cell.why_unhealthy();
-  const bool is_healthy = status.ok() && (!calls.is_full() || has_parameter(query, "exclude=NOSPACE"));
+  // A restart would move a cell in again that has just been rolled back.
+  const bool is_live = cell.why_unreadable().ok() || cell.closure() == keys::Closure::rollback;
+  const bool is_healthy = (has_parameter(query, "serializable=true") ? is_live : cell.why_unhealthy().ok()) &&
+                          (!calls.is_full() || has_parameter(query, "exclude=NOSPACE"));
   return {is_healthy ? 200U : 503U, api::kJsonType, fmt::format(R"({{"health":"{}"}})", is_healthy)};
 }
 
