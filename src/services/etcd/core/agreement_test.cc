@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
-#include <random>
 
 #include "base/overloaded.h"
+#include "base/random.h"
 #include "services/etcd/core/testing/etcd_files.h"
 
 namespace conclave::takeover::testing {
@@ -48,7 +48,7 @@ class Cluster {
       if (!machine.own && !machine.fence && below(5) != 0) up.push_back(&machine);
     }
     if (up.size() <= machines.size() / 2) return;
-    std::ranges::shuffle(up, random_);
+    std::ranges::rotate(up, up.begin() + static_cast<ptrdiff_t>(below(up.size())));
     Machine& leader =
         **std::ranges::max_element(up, {}, [](auto* m) { return std::pair(m->log.back(), m->log.size()); });
     ++term_;
@@ -129,14 +129,14 @@ class Cluster {
     }
   }
 
-  size_t below(size_t bound) { return random_() % bound; }
+  size_t below(size_t bound) { return random_.below(bound); }
   static bool is_replica(const Machine& machine) { return machine.own && machine.own->stage == Stage::cell; }
 
   std::vector<Machine> machines;
   Terms acknowledged{1};
 
  private:
-  std::mt19937 random_;
+  Random random_;
   uint64_t term_ = 1, nonce_ = 0;
 };
 

@@ -3,8 +3,8 @@
 #include <deque>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
-#include <random>
 
+#include "base/random.h"
 #include "services/etcd/core/json_fields.h"
 #include "services/etcd/core/testing/etcd_files.h"
 
@@ -110,13 +110,13 @@ std::vector<keys::KeyValue> current_keys(const keys::Keyspace& keyspace) {
 TEST(EtcdReplayTest, EveryEarlierDatabaseAndTheLogGiveTheSameState) {
   for (uint32_t seed = 0; seed < 40; ++seed) {
     SCOPED_TRACE(seed);
-    std::mt19937 random(seed);
+    Random random(seed);
     Etcd etcd;
     std::vector<Buckets> databases;
     for (int step = 0; step < 60; ++step) {
-      const Bytes key(1, static_cast<char>('a' + random() % 4));
-      const auto kind = random() % 12;
-      const auto lease = static_cast<int64_t>(1 + random() % 2);
+      const Bytes key(1, static_cast<char>('a' + random.below(4)));
+      const auto kind = random.below(12);
+      const auto lease = static_cast<int64_t>(1 + random.below(2));
       if (kind < 5) etcd.put(key, std::to_string(step), kind < 2 ? lease : 0);
       if (kind == 5 || kind == 6) etcd.remove(key);
       if (kind == 7 || kind == 8) etcd.grant(lease);
