@@ -265,7 +265,7 @@ ServerFigures Server::figures() const {
 }
 http::Response Server::page(const http::Request& request) const {
   std::string query;
-  for (const auto& [name, value] : request.query) query += name + '=' + value + '&';
+  for (const auto& [name, value] : request.query) query.append(name).append("=").append(value).append("&");
   Page page = page_at(impl_->calls(), request.method, request.path, query);
   return {.status = page.status, .type = std::string(page.type), .body = std::move(page.body), .allow = {}};
 }

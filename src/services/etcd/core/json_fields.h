@@ -23,9 +23,9 @@ inline std::string json_text(const nlohmann::json& json) {
 }
 
 inline const nlohmann::json& field(const nlohmann::json& object, const char* name) {
-  static const nlohmann::json kNull;
+  static const nlohmann::json null;
   const auto found = object.find(name);
-  return found == object.end() ? kNull : *found;
+  return found == object.end() ? null : *found;
 }
 
 inline uint64_t number_of(const nlohmann::json& value) {

@@ -79,8 +79,9 @@ class WalReader {
     if (crc_ = crc32c(crc_, record->data); crc_ != record->crc) return false;
     const auto read = [&]<class Message>(Message* message) {
       auto parsed = api::read_protobuf<Message>(record->data);
-      if (parsed) *message = *std::move(parsed);
-      return parsed.has_value();
+      if (!parsed) return false;
+      *message = *std::move(parsed);
+      return true;
     };
     api::RaftEntry entry;
     api::WalSnapshot snapshot;
