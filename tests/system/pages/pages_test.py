@@ -81,7 +81,8 @@ def backup(page: Page, machines: list[Machine]) -> None:
     start_cell(machines, super_digest_on(one), page.take("toml").text)
     one.type("conclave put /before here && until [ -d /mnt/backups/conclave/*/000002-*.archive ]; do sleep 0.1; done")
     one.type("until conclave status | grep -q ' s ago'; do sleep 0.1; done")
-    page.type(one)
+    # The file CLAIM exists only while a replica writes to the directory.
+    page.type(one, instead={"ls /mnt/backups/conclave/*": "ls /mnt/backups/conclave/* | grep -v CLAIM"})
     page.type(one)
     page.type(one)
     page.type(one, instead={"--every 10s": "--every 10s &"})
