@@ -1,29 +1,38 @@
 """A cell with default timing, and the programs that compete for its locks: jobs under wrappers, and elected leaders."""
+import contextlib
 import dataclasses
 import os
 import pathlib
 import signal
 import subprocess
 import time
+from collections.abc import Iterator
 
 from cluster import CLIENT_PORT, CLIENTS, LOCKS_PORT, PEER_PORT, Cluster
 from faults import Stuck
 from harness.beats import Beats, Tenure
 from harness.client_programs import CLASS_PATH, JAVA
 from harness.drivers import DIRECT, driver_command
+from harness.haproxy import BALANCER, haproxy
 from harness.links import LinkNetwork
-from harness.network import address
+from harness.network import address, between
 from history import History
 
 REPLICAS = [1, 2, 3]
-REPLICA_OF = dict(zip(CLIENTS, REPLICAS))  # The programs of a client machine are given this replica's address only.
-WRAPPERS = ["lock", "elect"]
-LIBRARY = "library"  # In this election, each machine has another client: Python's threads, asyncio, or Go.
-SIGNALLED = [*WRAPPERS, LIBRARY]
+# Each of these has three machines. A fault cuts off the holder's, so locks that shared more would have no successor.
+FAILING, STOPPING, BALANCED = range(111, 114), range(121, 124), range(131, 134)
+MACHINES = [*CLIENTS, *FAILING, *STOPPING, *BALANCED]
+REPLICA_OF = {machine: machine % 10 for machine in MACHINES}  # Outside BALANCED, a machine knows only this one.
+WRAPPERS = ["lock", "elect", "failing", "stopping", "balanced"]
+LIBRARIES = ["library", "balanced_library"]  # Each machine has another client: Python's threads, asyncio, or Go.
+SIGNALLED = [*WRAPPERS, *LIBRARIES]
 LATCHES = [f"curator-{replica}" for replica in REPLICAS]
 FORMATS = ["toml", "zoo.cfg"]
 BEAT_MS = 20
-CLEANUP_MS = 2000  # This is less than the default of --kill-after.
+CLEANUP_MS = 2000
+STOPPING_CLEANUP_MS = [2000, 4000, 8000]  # The last is more than `--jeopardy stop` allows.
+# The script fails while its worker runs. If the wrapper leaves the worker behind, `timeout` ends it.
+FAILING_SCRIPT = ["sh", "-c", 'timeout --foreground 60 "$@" & sleep 8; exit 1', "failing.sh"]
 RESTART_S = 1
 RECOVERY_S = 90
 
@@ -41,7 +50,7 @@ class JobCell(Cluster):
 
     def __init__(self, directory: pathlib.Path, program: pathlib.Path, job: pathlib.Path, engine: str,
                  config_format: str) -> None:
-        super().__init__(LinkNetwork([*REPLICAS, *CLIENTS]), History({}), directory, program, {})
+        super().__init__(LinkNetwork([*REPLICAS, BALANCER, *MACHINES]), History({}), directory, program, {})
         self.engine = engine
         self.config_format = config_format
         self.config_option = "--config" if config_format == "toml" else "--zoo-cfg"
@@ -49,19 +58,39 @@ class JobCell(Cluster):
         self.beats = {name: Beats(directory / f"{name}.beats") for name in SIGNALLED + LATCHES}
         self.crashes: list[str] = []
         self.contenders: dict[tuple[str, int], Contender] = {}
-        for machine, replica in REPLICA_OF.items():
+        worker = str(job.with_name("beat_worker"))
+
+        def add_wrapper(name: str, machine: int, server: int, command: list[str], script: list[str],
+                        cleanup_ms: int = CLEANUP_MS) -> None:
+            self.contenders[name, machine] = Contender(
+                [str(program), *command, f"/{name}", "--servers", address(server), "--",
+                 *script, f"{name}.beats", str(machine), str(BEAT_MS), str(cleanup_ms)])
+
+        def add_library(name: str, machine: int, server: int, kind: str) -> None:
+            self.contenders[name, machine] = Contender([*driver_command(kind), address(server), "0"],
+                                                       f"elect /{name} {machine} {name}.beats\n")
+
+        for index, (replica, machine) in enumerate(zip(REPLICAS, CLIENTS)):
             self.add_replica(replica, self.members)
-            for name, options in zip(WRAPPERS, ([], ["--id", str(machine)])):
-                self.contenders[name, machine] = Contender(
-                    [str(program), name, f"/{name}", *options, "--servers", address(replica), "--",
-                     str(job), f"{name}.beats", str(machine), str(BEAT_MS), str(CLEANUP_MS)])
-            self.contenders[LIBRARY, machine] = Contender([*driver_command(DIRECT[replica - 1]), address(replica), "0"],
-                                                          f"elect /{LIBRARY} {machine} {LIBRARY}.beats\n")
+            add_wrapper("lock", machine, replica, ["lock"], [str(job)])
+            add_wrapper("elect", machine, replica, ["elect", "--id", str(machine)], [str(job)])
+            add_wrapper("failing", FAILING[index], replica, ["lock"], [*FAILING_SCRIPT, worker])
+            add_wrapper("stopping", STOPPING[index], replica, ["lock", "--jeopardy", "stop"], [str(job)],
+                        STOPPING_CLEANUP_MS[index])
+            add_wrapper("balanced", BALANCED[index], BALANCER, ["lock"], [str(job)])
+            add_library("library", machine, replica, DIRECT[index])
+            add_library("balanced_library", BALANCED[index], BALANCER, DIRECT[index])
             # The JVM would look up the name of its server, and these machines have no DNS.
             self.contenders["curator", machine] = Contender(
                 [*JAVA, "-XX:-UsePerfData", "-Djdk.net.hosts.file=/dev/null", "-cp", f"{job.parent}:{CLASS_PATH}",
                  "LatchLeader", f"{address(replica)}:{CLIENT_PORT}", str(machine), str(BEAT_MS), f"curator-{replica}",
                  *LATCHES])
+
+    @contextlib.contextmanager
+    def balancing(self) -> Iterator[None]:
+        """Runs HAProxy, which is the only way from the machines in BALANCED to the replicas."""
+        with haproxy(self.network, self.directory, REPLICAS), self.network.dropping(between(BALANCED, REPLICAS)):
+            yield
 
     def config(self, machine: int) -> pathlib.Path:
         return self.directory / f"machine-{machine}.{self.config_format}"
@@ -73,12 +102,13 @@ class JobCell(Cluster):
                                f'client = "{address(at)}:{CLIENT_PORT}"}}' for at in members)
             settings = {"cell.members": f"[{tables}]", "replica.id": machine,
                         "replica.data_directory": f"'''{self.data(machine)}'''", "storage.segment_bytes": 8 << 20,
-                        "consensus.engine": f'"{self.engine}"', "chubby.port": LOCKS_PORT}
+                        "consensus.engine": f'"{self.engine}"', "chubby.port": LOCKS_PORT,
+                        "http.address": f'"{address(machine)}"'}
         else:
             self.data(machine).mkdir()
             (self.data(machine) / "myid").write_text(f"{machine}\n")
             settings = {"tickTime": 2000, "initLimit": 10, "syncLimit": 10, "dataDir": self.data(machine),
-                        "clientPort": CLIENT_PORT, "preAllocSize": 8 << 10,
+                        "clientPort": CLIENT_PORT, "preAllocSize": 8 << 10, "admin.serverAddress": address(machine),
                         "conclave.consensus.engine": self.engine, "conclave.chubby.port": LOCKS_PORT,
                         **{f"server.{at}": f"{address(at)}:{PEER_PORT}:3888" for at in members}}
         self.config(machine).write_text("".join(f"{key}={value}\n" for key, value in settings.items()))

@@ -8,8 +8,9 @@ from collections.abc import Callable, Iterator
 from typing import NamedTuple
 
 from faults import SHAPES, bad_link
+from harness.haproxy import BALANCER
 from harness.network import between
-from job_cell import LIBRARY, REPLICA_OF, REPLICAS, SIGNALLED, WRAPPERS, JobCell
+from job_cell import LIBRARIES, REPLICA_OF, REPLICAS, SIGNALLED, WRAPPERS, JobCell
 
 LONG_S = (21, 25)  # A lease of 12 s ends, and the successor has time to work.
 SHORT_S = (1, 13)
@@ -26,7 +27,7 @@ def cut_replica(cell: JobCell, rng: random.Random, is_master: bool) -> Iterator[
 @contextlib.contextmanager
 def cut_holder(cell: JobCell, _: random.Random, names: list[str]) -> Iterator[object]:
     machines = sorted({int(cell.holder(name).holder) for name in names})
-    with cell.network.dropping(between(machines, REPLICAS)):
+    with cell.network.dropping(between(machines, [*REPLICAS, BALANCER])):
         yield machines
 
 
@@ -82,7 +83,7 @@ FAULTS = {
     "cut-master": Fault(functools.partial(cut_replica, is_master=True), ["curator"]),
     "cut-follower": Fault(functools.partial(cut_replica, is_master=False), ["curator"]),
     "cut-holder": Fault(functools.partial(cut_holder, names=WRAPPERS), [*WRAPPERS, "curator"]),
-    "cut-leader": Fault(functools.partial(cut_holder, names=[LIBRARY]), [LIBRARY]),
+    "cut-leader": Fault(functools.partial(cut_holder, names=LIBRARIES), LIBRARIES),
     "partition": Fault(partition, []),
     "slow-replica": Fault(slow_replicas, []),
     "slow-holder": Fault(slow_holders, []),

@@ -1,6 +1,5 @@
 """Judges what the jobs and Curator leaders of one cell have recorded."""
 import collections
-import dataclasses
 import itertools
 from collections.abc import Iterator
 
@@ -8,7 +7,6 @@ from harness.beats import Tenure, overlaps
 from job_faults import FAULTS
 
 SETTLED_S = 2  # A Curator client resigns sooner from a latch that is not its own, which is no result of a fault.
-KILL_AFTER_S = 5
 
 Locks = dict[str, list[Tenure]]
 Applied = list[tuple[float, str]]  # Each entry has the start and the name of a fault.
@@ -23,22 +21,10 @@ def handovers_by_kind(locks: Locks) -> collections.Counter[str]:
     return counts
 
 
-def without_late_cleanup(tenure: Tenure) -> Tenure:
-    """A job that has lost its lock during a pause is resumed with SIGTERM, and may clean up for --kill-after."""
-    for (_, paused), (resumed, _) in itertools.pairwise(tenure.spans()):
-        if resumed >= tenure.stopping_since and tenure.beats[-1] - resumed <= KILL_AFTER_S:
-            return dataclasses.replace(tenure, beats=[beat for beat in tenure.beats if beat <= paused])
-    return tenure
-
-
-def late_cleanups(locks: Locks) -> int:
-    return sum(without_late_cleanup(tenure) is not tenure for tenures in locks.values() for tenure in tenures)
-
-
 def violations(locks: Locks, applied: Applied) -> Iterator[str]:
     for name, tenures in locks.items():
         reported = set()  # A job that never stops overlaps with every successor.
-        for earlier, later, seconds in overlaps(list(map(without_late_cleanup, tenures))):
+        for earlier, later, seconds in overlaps(tenures):
             if str(earlier) not in reported:
                 reported.add(str(earlier))
                 began = later.beats[0]

@@ -36,17 +36,10 @@ def test_one_beat_of_a_resumed_former_holder_fails(resumed):
     assert found(tenure("a", (0, 1), (resumed, resumed)), tenure("b", (3, 9)))
 
 
-@pytest.mark.parametrize("spans, stopping_since, passes", [
-    ([(0, 1), (5, 7)], 5, True),
-    ([(0, 1), (5, 7)], 5.1, False),  # It worked before it got SIGTERM.
-    ([(0, 1), (5, 11)], 5, False),  # It outlived --kill-after.
-    ([(0, 4)], 2, False),  # It was never paused, so its lock was released too early.
-    ([(0, 4), (5, 7)], 5, False),  # It was paused too late.
-])
-def test_only_the_cleanup_of_a_paused_job_may_overlap(spans, stopping_since, passes):
-    former = tenure("a", *spans)
-    former.stopping_since = stopping_since
-    assert (not found(former, tenure("b", (3, 20)))) == passes
+def test_cleanup_of_a_paused_job_must_end_before_its_successor_begins():
+    former = tenure("a", (0, 1), (5, 7))
+    assert found(former, tenure("b", (3, 20)))
+    assert not found(former, tenure("b", (8, 20)))
 
 
 def test_pauses_do_not_add_to_the_overlap():

@@ -26,8 +26,7 @@ int main(int argc, char** argv) {
     struct timespec clock;
     clock_gettime(CLOCK_MONOTONIC, &clock);
     const long long now = clock.tv_sec * 1000000000LL + clock.tv_nsec;
-    const char* mark = stopping ? " stopping" : "";
-    if (dprintf(file, "%lld %s %d %s%s\n", now, argv[2], getpid(), generation ? generation : "0", mark) < 0) {
+    if (dprintf(file, "%lld %s %d %s\n", now, argv[2], getpid(), generation ? generation : "0") < 0) {
       perror(argv[1]);
       return 1;
     }

@@ -2,11 +2,9 @@
 
 A beat is a line `NANOSECONDS HOLDER NUMBER GENERATION` in the lock's file. It proves that the holder ran at that time
 of the monotonic clock. The order of the lines proves nothing, because a job can be paused before it writes its line.
-After SIGTERM, the lines end with ` stopping`.
 """
 import dataclasses
 import itertools
-import math
 import pathlib
 import subprocess
 from collections.abc import Iterator
@@ -33,7 +31,6 @@ class Tenure:
     number: int  # For a job, this is the process ID of its worker.
     generation: int  # It is 0 if the holder was given none.
     beats: list[float] = dataclasses.field(default_factory=list)
-    stopping_since: float = math.inf  # This is the first beat after SIGTERM.
 
     def __str__(self) -> str:
         return f"{self.holder}/{self.number}"
@@ -64,14 +61,11 @@ class Beats:
             lines = file.read().decode().split("\n")[:-1]
         for line in lines:
             self._offset += len(line) + 1
-            nanoseconds, key = line.removesuffix(" stopping").split(" ", 1)
+            nanoseconds, key = line.split(" ", 1)
             if key not in self._tenures:
                 holder, number, generation = key.split()
                 self._tenures[key] = Tenure(holder, int(number), int(generation))
-            tenure = self._tenures[key]
-            tenure.beats.append(int(nanoseconds) / 1e9)
-            if line.endswith(" stopping"):
-                tenure.stopping_since = min(tenure.stopping_since, tenure.beats[-1])
+            self._tenures[key].beats.append(int(nanoseconds) / 1e9)
         return sorted(self._tenures.values(), key=lambda tenure: tenure.beats[0])
 
 
