@@ -2,6 +2,7 @@ package conclave
 
 import (
 	"container/list"
+	"fmt"
 	"sort"
 
 	"example.com/conclave/internal/wire"
@@ -22,6 +23,8 @@ type handle struct {
 
 	issued                          *wire.Handle // The master's description, for Reopen.
 	mayBeOpen, isInvalid, isClosing bool
+	isExclusive                     bool // It holds the exclusive lock.
+	standsBy                        bool // It is a candidate in an election.
 	calls                           int
 }
 
@@ -49,6 +52,7 @@ type call struct {
 	waits   bool // An Acquire alternates with AwaitLock until the lock is granted.
 	done    chan struct{}
 	reply   *wire.Reply
+	err     error // The call has ended without a reply.
 
 	queued, active  *list.Element
 	size, timesSent int
@@ -62,6 +66,7 @@ type call struct {
 //	C1  A call that was sent is repeated under its number until it is answered, even if its caller has left.
 //	C2  Close is sent only when the handle's other calls are answered, so nothing can take effect after it.
 //	C3  A new master gets nothing but Reopen until it has answered that.
+//	C4  A master that would ignore a sequencer never gets a call with one. This is the exception to C1.
 type calls struct {
 	handles, holders          map[uint64]*handle
 	numbered, unsent, reopens map[uint64]*call
@@ -69,6 +74,7 @@ type calls struct {
 	active                    list.List // The numbered calls except AwaitLock, in order.
 	limit, bytes              int
 	lastNumber                uint64
+	hasGuards                 bool
 }
 
 func newCalls() *calls {
@@ -101,7 +107,8 @@ func (t *calls) close(h *handle) {
 	t.continueClosing(h)
 }
 
-func (t *calls) reconnected(limit uint32) {
+func (t *calls) reconnected(limit uint32, hasGuards bool) {
+	t.hasGuards = hasGuards
 	if t.limit = callsMax; limit > 0 && limit < callsMax {
 		t.limit = int(limit)
 	}
@@ -138,6 +145,9 @@ func (t *calls) due(epoch uint64) []*wire.Call {
 		c.queued = nil
 		t.assignNumber(c)
 	}
+	if t.refuseGuarded() {
+		return t.due(epoch)
+	}
 	var messages []*wire.Call
 	for number, c := range t.unsent {
 		if len(t.reopens) > 0 && t.reopens[number] == nil {
@@ -153,6 +163,23 @@ func (t *calls) due(epoch uint64) []*wire.Call {
 	}
 	sort.Slice(messages, func(i, j int) bool { return messages[i].Number < messages[j].Number })
 	return messages
+}
+
+// refuseGuarded ends the calls that this master cannot guard, and reports whether there were any.
+func (t *calls) refuseGuarded() (found bool) {
+	for _, c := range t.unsent {
+		if t.hasGuards || c.message.Sequencer == "" {
+			continue
+		}
+		found, c.err = true, errNoGuards
+		if c.timesSent > 0 {
+			c.err = fmt.Errorf("%w: the call was sent before a failover, and now %v", ErrOutcomeUnknown, errNoGuards)
+			c.handle.mayBeOpen = true
+		}
+		t.remove(c)
+		t.complete(c)
+	}
+	return found
 }
 
 func (t *calls) repeat(number uint64) {
@@ -180,7 +207,7 @@ func (t *calls) onReply(reply *wire.Reply) {
 			reply.Code = wire.Code_HANDLE_INVALID
 		}
 		if reply.Code == wire.Code_OK && !h.isClosing {
-			t.holders[h.number] = h
+			t.holders[h.number], h.isExclusive = h, !body.Acquire.Shared
 		}
 	case *wire.Call_Reopen:
 		codes := reply.GetReopened().GetCodes()
@@ -202,7 +229,7 @@ func (c *call) prepareNextStep(code wire.Code) bool {
 	acquire, await := c.message.GetAcquire(), c.message.GetAwaitLock()
 	switch {
 	case acquire != nil && c.waits && (code == wire.Code_LOCK_HELD || code == wire.Code_LOCK_DELAYED):
-		await = &wire.AwaitLock{Handle: acquire.Handle, Shared: acquire.Shared}
+		await = &wire.AwaitLock{Handle: acquire.Handle, Shared: acquire.Shared, StandsBy: c.handle.standsBy}
 		c.message.Body = &wire.Call_AwaitLock{AwaitLock: await}
 	case await != nil && (code == wire.Code_OK || code == wire.Code_CANCELLED):
 		c.message.Body = &wire.Call_Acquire{Acquire: &wire.Acquire{Handle: await.Handle, Shared: await.Shared}}

@@ -1,75 +1,48 @@
 // Package conclave is a client of the lock service of a Conclave cell: locks with fencing tokens, leader election,
-// and small files that can be watched. docs/develop/go.md is its manual.
+// semaphores, service discovery, and small files that can be watched. docs/develop/go.md is its manual.
 package conclave
 
 import (
 	"context"
-	"crypto/tls"
 	"fmt"
-	"log"
-	"os"
-	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
-
-	"example.com/conclave/internal/wire"
 )
 
 const defaultDialTimeout = 10 * time.Second
 
-// Config configures a Client. The zero value connects to a cell of `conclave dev`.
-type Config struct {
-	// Servers is "HOST:PORT,..." of one or more replicas. The default is $CONCLAVE_SERVERS, or 127.0.0.1:2190.
-	Servers string
-	// TTL is the lease: how long the locks outlive this process if it fails. By default, the cell chooses.
-	TTL time.Duration
-	// TLS encrypts the connections, and may carry a client certificate.
-	TLS *tls.Config
-	// User and Password log in as a user of the cell.
-	User, Password string
-	// Digests are "name:password" pairs for the scheme digest.
-	Digests []string
-	// Logger gets a line for each failure that the client handles by itself. The default is the standard logger.
-	Logger *log.Logger
-}
-
 // A Client may be used by many goroutines. It opens a new session when the previous one has expired.
 type Client struct {
-	config Config
-	closed chan struct{}
+	config   Config
+	closed   chan struct{}
+	password atomic.Value
 
-	mu      sync.Mutex // It also guards the sessions, with their calls and handles.
-	locator *locator
-	current *session
+	mu           sync.Mutex // It also guards the sessions, with their calls and handles.
+	locator      *locator
+	current      *session
+	stateChanged chan struct{}
 }
 
 // Dial opens a session. The context limits only this call, which takes at most 10 seconds if it has no deadline.
 func Dial(ctx context.Context, config Config) (*Client, error) {
-	if config.TTL != 0 && (config.TTL < time.Millisecond || config.TTL > 24*time.Hour) {
-		return nil, invalid("the TTL is %v, and a cell normally allows 1s to 1m", config.TTL)
-	}
-	if strings.Contains(config.User, ":") || config.User == "" && config.Password != "" {
-		return nil, invalid("a password needs a user, whose name must not contain a colon")
-	}
-	if config.Servers == "" {
-		var isSet bool
-		if config.Servers, isSet = os.LookupEnv("CONCLAVE_SERVERS"); !isSet {
-			config.Servers = "127.0.0.1"
-		}
-	}
-	if config.Logger == nil {
-		config.Logger = log.Default()
-	}
-	servers, err := parseServers(config.Servers)
-	if err != nil {
-		return nil, err
-	}
 	if _, ok := ctx.Deadline(); !ok {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, defaultDialTimeout)
 		defer cancel()
 	}
-	c := &Client{config: config, closed: make(chan struct{}), locator: newLocator(servers)}
+	isFromEnvironment := config.Servers == ""
+	if err := config.complete(ctx); err != nil {
+		return nil, err
+	}
+	servers, err := parseServers(config.Servers)
+	if err != nil {
+		return nil, err
+	}
+	c := &Client{config: config, closed: make(chan struct{}), locator: newLocator(servers),
+		stateChanged: make(chan struct{})}
+	c.locator.mayHaveZooKeeperPorts = isFromEnvironment
+	c.password.Store(config.Password)
 	if _, err := c.session(ctx); err != nil {
 		go c.Close()
 		return nil, fmt.Errorf("conclave: could not open a session at %s: %w", config.Servers, err)
@@ -99,9 +72,7 @@ func (c *Client) Close() error {
 // session returns the current session once it has had a lease.
 func (c *Client) session(ctx context.Context) (*session, error) {
 	c.mu.Lock()
-	if !isClosed(c.closed) && (c.current == nil || c.current.err != nil) {
-		c.current = startSession(c)
-	}
+	c.ensureSession()
 	s := c.current
 	c.mu.Unlock()
 	if isClosed(c.closed) {
@@ -124,18 +95,11 @@ func (c *Client) lease() time.Duration {
 	return c.current.lease
 }
 
-func (c *Client) hello() *wire.Hello {
-	hello := &wire.Hello{Protocol: 1, NoCache: true, LearnsMembers: true, LeaseMs: uint32(c.config.TTL.Milliseconds())}
-	add := func(scheme, secret string) {
-		hello.Credentials = append(hello.Credentials, &wire.Credential{Scheme: scheme, Secret: []byte(secret)})
+// ensureSession needs the mutex.
+func (c *Client) ensureSession() {
+	if !isClosed(c.closed) && (c.current == nil || c.current.err != nil) {
+		c.current = startSession(c)
 	}
-	for _, digest := range c.config.Digests {
-		add("digest", digest)
-	}
-	if c.config.User != "" {
-		add("sasl", c.config.User+":"+c.config.Password)
-	}
-	return hello
 }
 
 // sleep returns early, with an error, if the context ends or the client is closed.

@@ -42,11 +42,12 @@ type master struct {
 	listener net.Listener
 	conn     net.Conn
 	client   *Client
+	features uint64
 }
 
 // newMaster connects a client, whose lease of an hour does not end by itself.
 func newMaster(t *testing.T) *master {
-	m := &master{t: t, listener: must(net.Listen("tcp", "127.0.0.1:0"))}
+	m := &master{t: t, listener: must(net.Listen("tcp", "127.0.0.1:0")), features: uint64(wire.Feature_FEATURE_GUARDS)}
 	ctx, cancel := context.WithTimeout(background, time.Minute)
 	defer cancel()
 	dialled := make(chan *Client)
@@ -69,7 +70,7 @@ func (m *master) welcome(epoch uint64) {
 		m.conn = must(m.listener.Accept())
 		m.conn.SetDeadline(time.Now().Add(time.Minute))
 		wire.Read(m.conn, asked)
-		welcome := &wire.Welcome{Session: 7, Epoch: epoch, LeaseMs: 3600e3}
+		welcome := &wire.Welcome{Session: 7, Epoch: epoch, LeaseMs: 3600e3, Features: m.features}
 		m.say(&wire.ServerMessage{Body: &wire.ServerMessage_Welcome{Welcome: welcome}})
 		wire.Read(m.conn, asked)
 	}
@@ -209,8 +210,8 @@ func TestReplacedCellIsAcceptedOnlyAtAConfiguredAddress(t *testing.T) {
 }
 
 func TestBadInput(t *testing.T) {
-	expect(t, must(parseServers("a, [::1]:65535\n")), []string{"a:2190", "[::1]:65535"})
-	for _, servers := range []string{"", "a,", "a:0", "a:65536", "http://a", "a:1/chroot", "one=a;two=b"} {
+	expect(t, must(parseServers("a,, [::1]:65535,\n")), []string{"a:2190", "[::1]:65535"})
+	for _, servers := range []string{"", " , ", "2190", "a:0", "a:65536", "http://a", "a:1/chroot", "one=a;two=b"} {
 		_, err := parseServers(servers)
 		expect(t, errors.Is(err, ErrInvalid), true)
 	}

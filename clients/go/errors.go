@@ -20,18 +20,23 @@ var (
 	ErrTooLarge           = errors.New("too large")
 	ErrLockHeld           = errors.New("the lock is already held")
 	ErrRefused            = errors.New("the cell refused the session")
+	ErrUnsupported        = errors.New("the cell lacks a feature")
 )
 
 // A change that fails with one of these errors, or with the error of its context, may have been applied.
 var (
 	ErrSessionExpired = errors.New("the session has expired")
 	ErrClosed         = errors.New("the client was closed")
+	ErrOutcomeUnknown = errors.New("the outcome is unknown")
 )
 
-// ErrLockLost means that another client may have held the lock before Unlock was called.
+// ErrLockLost means that another client may have held the lock before Unlock was called. From a Guard, it means
+// that the change was not applied.
 var ErrLockLost = errors.New("the lock was lost")
 
 var errGone = errors.New("the node was deleted during the call")
+
+var errNoGuards = fmt.Errorf("%w: guarded writes need a master of a later release than 0.3.0", ErrUnsupported)
 
 var errorsByCode = map[wire.Code]error{
 	wire.Code_NO_NODE:             ErrNotExist,
@@ -44,6 +49,7 @@ var errorsByCode = map[wire.Code]error{
 	wire.Code_NOT_A_DIRECTORY:     ErrNotDirectory,
 	wire.Code_LOCK_HELD:           ErrLockHeld,
 	wire.Code_LOCK_DELAYED:        ErrLockHeld,
+	wire.Code_LOCK_NOT_HELD:       ErrLockLost,
 	wire.Code_TOO_LARGE:           ErrTooLarge,
 	wire.Code_BAD_ARGUMENT:        ErrInvalid,
 }

@@ -26,10 +26,14 @@ func (c *Client) Read(ctx context.Context, name string) (file File, err error) {
 
 // Write creates or replaces a file, creates missing directories, and returns the new generation.
 func (c *Client) Write(ctx context.Context, name string, contents []byte) (uint64, error) {
+	return c.write(ctx, name, contents, "")
+}
+
+func (c *Client) write(ctx context.Context, name string, contents []byte, sequencer string) (uint64, error) {
 	for {
-		generation, err := c.replace(ctx, name, 0, contents)
+		generation, err := c.replace(ctx, name, 0, contents, sequencer)
 		if errors.Is(err, ErrNotExist) {
-			generation, err = c.create(ctx, name, contents)
+			generation, err = c.create(ctx, name, contents, sequencer)
 		}
 		if !errors.Is(err, fs.ErrExist) {
 			return generation, about("write", name, err)
@@ -40,11 +44,16 @@ func (c *Client) Write(ctx context.Context, name string, contents []byte) (uint6
 // CompareAndSwap is like Write, but fails with ErrGenerationMismatch unless the file has this generation.
 // Generation 0 means that the file must not exist.
 func (c *Client) CompareAndSwap(ctx context.Context, name string, generation uint64, contents []byte) (uint64, error) {
+	return c.compareAndSwap(ctx, name, generation, contents, "")
+}
+
+func (c *Client) compareAndSwap(ctx context.Context, name string, generation uint64, contents []byte,
+	sequencer string) (uint64, error) {
 	var err error
 	if generation == 0 {
-		generation, err = c.create(ctx, name, contents)
+		generation, err = c.create(ctx, name, contents, sequencer)
 	} else {
-		generation, err = c.replace(ctx, name, generation, contents)
+		generation, err = c.replace(ctx, name, generation, contents, sequencer)
 	}
 	if errors.Is(err, fs.ErrExist) || errors.Is(err, ErrNotExist) {
 		err = fmt.Errorf("%w: %v", ErrGenerationMismatch, err)
@@ -52,25 +61,27 @@ func (c *Client) CompareAndSwap(ctx context.Context, name string, generation uin
 	return generation, about("write", name, err)
 }
 
-func (c *Client) replace(ctx context.Context, name string, expected uint64, contents []byte) (uint64, error) {
+func (c *Client) replace(ctx context.Context, name string, expected uint64, contents []byte,
+	sequencer string) (uint64, error) {
 	contents, err := ownCopy(contents)
 	if err != nil {
 		return 0, err
 	}
 	var reply *wire.Reply
 	err = c.using(ctx, name, modeWrite, func(n *node) (err error) {
-		reply, err = n.ask(ctx, n.writing(contents, expected))
+		reply, err = n.ask(ctx, guarded(n.writing(contents, expected), sequencer))
 		return err
 	})
 	return reply.GetStat().GetContentGeneration(), err
 }
 
-func (c *Client) create(ctx context.Context, name string, contents []byte) (uint64, error) {
+func (c *Client) create(ctx context.Context, name string, contents []byte, sequencer string) (uint64, error) {
 	contents, err := ownCopy(contents)
 	if err != nil {
 		return 0, err
 	}
-	n, err := c.openWithParents(ctx, name, opening{mode: modeWrite, creation: wire.Open_MUST, contents: contents})
+	how := opening{mode: modeWrite, creation: wire.Open_MUST, contents: contents, sequencer: sequencer}
+	n, err := c.openWithParents(ctx, name, how)
 	if errors.Is(err, errGone) { // The file was created, and has already been deleted.
 		return 0, nil
 	} else if err != nil {
@@ -78,14 +89,6 @@ func (c *Client) create(ctx context.Context, name string, contents []byte) (uint
 	}
 	n.close()
 	return n.stat.GetInstance(), nil // This is the generation of the first contents.
-}
-
-// Delete deletes a file or an empty directory.
-func (c *Client) Delete(ctx context.Context, name string) error {
-	return about("delete", name, c.using(ctx, name, modeWrite, func(n *node) error {
-		_, err := n.ask(ctx, &wire.Call{Body: &wire.Call_Delete{Delete: &wire.Delete{Handle: n.handle.number}}})
-		return err
-	}))
 }
 
 // Mkdir creates a directory and its parents, unless they exist.
@@ -107,9 +110,8 @@ func (c *Client) Mkdir(ctx context.Context, name string) error {
 // Children returns the sorted names in a directory.
 func (c *Client) Children(ctx context.Context, name string) (names []string, err error) {
 	err = c.using(ctx, name, modeRead, func(n *node) error {
-		request := &wire.ReadDirectory{Handle: n.handle.number}
-		reply, err := n.ask(ctx, &wire.Call{Body: &wire.Call_ReadDirectory{ReadDirectory: request}})
-		for _, entry := range reply.GetDirectory().GetEntries() {
+		entries, err := n.list(ctx)
+		for _, entry := range entries {
 			names = append(names, entry.Name)
 		}
 		return err

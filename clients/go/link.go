@@ -3,7 +3,6 @@ package conclave
 import (
 	"bufio"
 	"context"
-	"crypto/tls"
 	"errors"
 	"fmt"
 	"net"
@@ -12,105 +11,64 @@ import (
 	"example.com/conclave/internal/wire"
 )
 
-const (
-	helloTimeout    = 2 * time.Second
-	helloTimeoutMin = 100 * time.Millisecond
-	helloTimeoutMax = 8 * time.Second
-	retryPause      = 50 * time.Millisecond
-	failuresMax     = 7
-)
+const retryPauseMin, retryPauseMax = 50 * time.Millisecond, time.Second
 
-var errOtherCell = errors.New("the server may belong to another cell")
+var (
+	errOtherCell = errors.New("the server may belong to another cell")
+	errForeign   = errors.New("is this the port of the lock service, and do the TLS settings match?")
+	errAgain     = errors.New("the proxy has lost the master, and asks for a new handshake")
+)
 
 // A link is one connection of a session, and is guarded by the session's mutex.
 type link struct {
-	s          *session
-	conn       net.Conn
-	output     []byte
-	hasOutput  chan struct{}
-	isPaused   bool // The master has asked for a call to be repeated later.
-	keepAlives uint64
-	asked      time.Duration
-}
-
-func (s *session) keepConnected() {
-	locator := s.client.locator
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	for s.life.Err() == nil {
-		address, pause := locator.next(len(s.calls.holders) > 0)
-		patience := helloTimeout
-		if s.lease > 0 { // A short lease leaves little time for a silent replica, but a slow cell must get enough.
-			patience = clamp(clamp(s.lease/6, helloTimeoutMin, helloTimeout)<<(s.timeouts/4), 0, helloTimeoutMax)
-		} else if s.timeouts > 0 { // Checking a password can take seconds, and each repetition counts as a guess.
-			patience = helloTimeoutMax
-		}
-		s.mu.Unlock()
-		within(pause, s.life.Done())
-		err := s.converse(address, time.Now().Add(patience))
-		s.mu.Lock()
-		s.link = nil
-		if len(s.failures) < failuresMax || s.failures[address] != nil {
-			s.failures[address] = err
-		}
-		if isTimeout(err) && s.life.Err() == nil {
-			locator.timedOut()
-			if patience < helloTimeoutMax {
-				s.timeouts++
-			}
-		}
-	}
-}
-
-func isTimeout(err error) bool {
-	var failure net.Error
-	return errors.As(err, &failure) && failure.Timeout()
-}
-
-// dial tries the addresses of a name in random order, because it may stand for several replicas.
-func (s *session) dial(host, port string, deadline time.Time) (conn net.Conn, err error) {
-	ctx, cancel := context.WithDeadline(s.life, deadline)
-	defer cancel()
-	found, err := net.DefaultResolver.LookupHost(ctx, host)
-	s.mu.Lock()
-	s.client.locator.shuffle(found)
-	s.mu.Unlock()
-	dialer := net.Dialer{Timeout: helloTimeout}
-	for _, ip := range found {
-		if conn, err = dialer.DialContext(ctx, "tcp", net.JoinHostPort(ip, port)); err == nil {
-			break
-		}
-	}
-	return conn, err
+	s           *session
+	conn        net.Conn
+	in          *bufio.Reader
+	began       time.Time // the current handshake
+	output      []byte
+	hasOutput   chan struct{}
+	wasAnswered bool
+	isPaused    bool // The master has asked for a call to be repeated later.
+	retryPause  time.Duration
+	keepAlives  uint64
+	asked       time.Duration
 }
 
 // converse serves one connection, and returns why it has ended.
-func (s *session) converse(address string, deadline time.Time) error {
-	host, port, _ := net.SplitHostPort(address)
-	plain, err := s.dial(host, port, deadline)
-	if err != nil {
-		return err
-	}
+func (s *session) converse(address string, patience, connectTimeout time.Duration) error {
+	l := &link{s: s, hasOutput: make(chan struct{}, 1)}
+	credentials := s.credentials()
+	l.began = time.Now()
 	ctx, cancel := context.WithCancel(s.life)
 	defer cancel()
-	go func() {
-		<-ctx.Done()
-		plain.Close()
-	}()
-	l := &link{s: s, conn: plain, hasOutput: make(chan struct{}, 1)}
-	if config := s.client.config.TLS.Clone(); config != nil {
-		if config.ServerName == "" {
-			config.ServerName = host
-		}
-		l.conn = tls.Client(plain, config)
+	var err error
+	if l.conn, err = s.dial(ctx, address, l.began.Add(patience), connectTimeout); err != nil {
+		return err
 	}
-	l.conn.SetReadDeadline(deadline)
-	s.mu.Lock()
-	s.hello.CellUid = s.client.locator.cellUID
-	l.send(&wire.ClientMessage{Body: &wire.ClientMessage_Hello{Hello: s.hello}})
-	s.mu.Unlock()
+	l.in = bufio.NewReader(l.conn)
 	go l.write(ctx)
-	return l.read()
+	for {
+		l.greet(credentials)
+		if err := l.read(); !errors.Is(err, errAgain) {
+			return err
+		}
+		credentials, l.began = s.credentials(), time.Now()
+	}
+}
+
+func (s *session) credentials() []*wire.Credential {
+	ctx, cancel := context.WithTimeout(s.life, helloTimeout)
+	defer cancel()
+	return s.client.credentials(ctx)
+}
+
+func (l *link) greet(credentials []*wire.Credential) {
+	s := l.s
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.hello.CellUid, s.hello.Forward = s.client.locator.cellUID, s.client.locator.wantsForwarding()
+	s.hello.Credentials, l.keepAlives = credentials, 0
+	l.send(&wire.ClientMessage{Body: &wire.ClientMessage_Hello{Hello: s.hello}})
 }
 
 // write leaves errors to read, which gets one too, or else times out.
@@ -132,15 +90,15 @@ func (l *link) write(ctx context.Context) {
 }
 
 func (l *link) read() error {
-	in := bufio.NewReader(l.conn)
-	for isFirst := true; ; isFirst = false {
+	for {
 		message := &wire.ServerMessage{}
-		err := wire.Read(in, message)
-		if err != nil && isFirst && !isTimeout(err) {
-			return fmt.Errorf("%w (is this the port of the lock service, and do the TLS settings match?)", err)
+		err := wire.Read(l.in, message)
+		if err != nil && !l.wasAnswered && !isTimeout(err) {
+			return fmt.Errorf("%v (%w)", err, errForeign)
 		} else if err != nil {
 			return err
 		}
+		l.wasAnswered = true
 		l.s.mu.Lock()
 		l.s.checkClock()
 		if err = l.s.life.Err(); err == nil {
@@ -173,6 +131,11 @@ func (l *link) onMessage(message *wire.ServerMessage) error {
 		return fmt.Errorf("protocol error: unexpected message %T", message.Body)
 	case message.GetWelcome() != nil:
 		return l.onWelcome(message.GetWelcome())
+	case message.GetAgain() != nil:
+		l.s.link = nil
+		l.s.client.announceState()
+		l.conn.SetReadDeadline(time.Now().Add(clamp(l.s.lease, helloTimeout, grace)))
+		return errAgain
 	case message.GetKeepAlive() != nil:
 		return l.onKeepAlive(message.GetKeepAlive())
 	case message.GetReply() != nil:
@@ -207,7 +170,9 @@ func (l *link) onWelcome(welcome *wire.Welcome) error {
 	}
 	s.client.locator.learn(welcome.Members)
 	s.link, s.cell, s.lease = l, welcome.Cell, time.Duration(welcome.LeaseMs)*time.Millisecond
-	s.calls.reconnected(welcome.CallsMax)
+	s.briefPatience = clamp(clamp(3*time.Since(l.began), s.lease/60, helloTimeoutMax), helloTimeoutMin, helloTimeoutMax)
+	s.calls.reconnected(welcome.CallsMax, welcome.Features&uint64(wire.Feature_FEATURE_GUARDS) != 0)
+	s.client.announceState()
 	if welcome.Epoch != s.epoch {
 		s.epoch, s.acknowledged = welcome.Epoch, 0
 		s.calls.reopen()
@@ -266,6 +231,7 @@ func (l *link) onReply(reply *wire.Reply) error {
 		l.s.calls.repeat(reply.Number)
 		l.pause()
 	default:
+		l.retryPause = 0
 		l.s.calls.onReply(reply)
 	}
 	return nil
@@ -275,8 +241,8 @@ func (l *link) pause() {
 	if l.isPaused {
 		return
 	}
-	l.isPaused = true
-	time.AfterFunc(retryPause, func() {
+	l.isPaused, l.retryPause = true, clamp(2*l.retryPause, retryPauseMin, retryPauseMax)
+	time.AfterFunc(l.retryPause, func() {
 		l.s.mu.Lock()
 		defer l.s.mu.Unlock()
 		l.isPaused = false

@@ -15,16 +15,25 @@ import (
 const (
 	defaultPort          = 2190
 	learnedMax           = 64
-	pauseMin, pauseMax   = 40 * time.Millisecond, 320 * time.Millisecond
+	pauseMin, pauseMax   = 40 * time.Millisecond, time.Second
 	configuredOnlyRounds = 30 // Their pauses outlast an election.
+	balancerRounds       = 3  // A load balancer that has timed out may choose another replica next time.
 )
 
 var addressPattern = regexp.MustCompile(`^(?:\[([\w:.%]+)\]|([\w.-]+))(?::(\d{1,5}))?$`)
 
 func parseServers(servers string) ([]string, error) {
+	if strings.Contains(servers, "=") {
+		return nil, invalid("%q is a list of cells: set Config.Servers to the addresses of one cell", servers)
+	}
 	var addresses []string
 	for _, text := range strings.Split(servers, ",") {
-		parts, port := addressPattern.FindStringSubmatch(strings.TrimSpace(text)), defaultPort
+		if text = strings.TrimSpace(text); text == "" {
+			continue
+		} else if strings.Trim(text, "0123456789") == "" {
+			return nil, invalid("%s is a port without a host: write HOST:%[1]s", text)
+		}
+		parts, port := addressPattern.FindStringSubmatch(text), defaultPort
 		if parts != nil && parts[3] != "" {
 			port, _ = strconv.Atoi(parts[3])
 		}
@@ -32,6 +41,9 @@ func parseServers(servers string) ([]string, error) {
 			return nil, invalid("server address %q: expected HOST, HOST:PORT or [IPV6]:PORT of one cell", text)
 		}
 		addresses = union(addresses, addressOf(parts[1]+parts[2], uint32(port)))
+	}
+	if len(addresses) == 0 {
+		return nil, invalid("no server address was given")
 	}
 	return addresses, nil
 }
@@ -51,6 +63,10 @@ type locator struct {
 	// Behind NAT or a load balancer, learned addresses only time out. They are then avoided for some rounds.
 	reachesMembers bool
 	configuredOnly int
+	retriesLeft    int  // So many rounds of those may stay unanswered.
+	hasTriedDirect bool // The client has tried another address, or has had a lease, which leaves no time for that.
+	// The commands of both protocols share $CONCLAVE_SERVERS. Its ports are in doubt until the lock service answers.
+	mayHaveZooKeeperPorts bool
 }
 
 func newLocator(configured []string) *locator {
@@ -65,6 +81,7 @@ func (l *locator) shuffle(list []string) {
 
 // next returns an address and the pause before trying it. Only the holder of a lock may bypass a proxy.
 func (l *locator) next(holdsLock bool) (address string, pause time.Duration) {
+	l.hasTriedDirect = l.hasTriedDirect || l.last != "" && !l.isAtConfigured()
 	if l.followsHint = l.hint != ""; l.followsHint {
 		l.last, l.hint = l.hint, ""
 		return l.last, 0
@@ -73,15 +90,16 @@ func (l *locator) next(holdsLock bool) (address string, pause time.Duration) {
 		pause = l.beginRound(holdsLock)
 	}
 	l.last, l.round = l.round[0], l.round[1:]
-	l.isVouchedFor = contains(l.configured, l.last)
+	l.isVouchedFor = l.isAtConfigured()
 	return l.last, pause
 }
 
 func (l *locator) beginRound(holdsLock bool) time.Duration {
 	l.round = union(nil, l.configured...)
 	pause := clamp(pauseMin*time.Duration(l.rounds), 0, pauseMax)
-	if l.configuredOnly > 0 && l.unansweredRounds <= 2 {
+	if l.configuredOnly > 0 && l.retriesLeft > 0 {
 		l.configuredOnly--
+		l.retriesLeft--
 		pause = clamp(pause, 0, pauseMin)
 	} else if holdsLock || !l.isRelayed {
 		l.round = union(l.round, l.learned...)
@@ -90,6 +108,19 @@ func (l *locator) beginRound(holdsLock bool) time.Duration {
 	l.rounds++
 	l.unansweredRounds++
 	return pause - time.Duration(l.random.Int63n(int64(pause/2+1)))
+}
+
+func (l *locator) isAtConfigured() bool { return contains(l.configured, l.last) }
+
+// mayBeBehindBalancer reports whether the members have other addresses, none of which has ever answered.
+func (l *locator) mayBeBehindBalancer() bool {
+	all := union(union(nil, l.configured...), l.learned...)
+	return !l.reachesMembers && !l.isRelayed && len(all) > len(l.configured)
+}
+
+// wantsForwarding reports whether the last address should pass the connection on to the master.
+func (l *locator) wantsForwarding() bool {
+	return l.mayBeBehindBalancer() && l.isAtConfigured() && l.hasTriedDirect
 }
 
 func (l *locator) isOfCell(cellUID uint64) bool {
@@ -105,7 +136,7 @@ func (l *locator) redirected(elsewhere *wire.Elsewhere) {
 		l.noteAnswer()
 		l.add(elsewhere.Members) // This replica may be behind, so its list removes nobody.
 	} else if cellUID != 0 {
-		if contains(l.configured, l.last) && l.unansweredRounds > 4 { // The cell was restored or replaced.
+		if l.isAtConfigured() && l.unansweredRounds > 4 { // The cell was restored or replaced.
 			l.cellUID, l.learned, l.hint = 0, nil, l.last
 		}
 		return
@@ -125,7 +156,7 @@ func (l *locator) learn(members *wire.Members) {
 }
 
 func (l *locator) succeeded() {
-	l.round, l.rounds = nil, 0
+	l.round, l.rounds, l.hasTriedDirect = nil, 0, true
 	l.noteAnswer()
 	if l.configuredOnly > 0 {
 		l.configuredOnly = configuredOnlyRounds
@@ -134,17 +165,19 @@ func (l *locator) succeeded() {
 
 func (l *locator) timedOut() {
 	l.silent = l.last
-	if !contains(l.configured, l.last) && !l.reachesMembers && l.unansweredRounds <= 1 {
-		l.round, l.configuredOnly = nil, configuredOnlyRounds
+	if l.isAtConfigured() || l.reachesMembers || l.isRelayed && l.unansweredRounds > 1 {
+		return
 	}
+	l.round, l.configuredOnly, l.retriesLeft = nil, configuredOnlyRounds, balancerRounds
+	sort.SliceStable(l.learned, func(i, j int) bool { return l.learned[i] != l.last && l.learned[j] == l.last })
 }
 
 func (l *locator) noteAnswer() {
-	l.unansweredRounds = 0
+	l.unansweredRounds, l.retriesLeft, l.mayHaveZooKeeperPorts = 0, balancerRounds, false
 	if l.silent == l.last {
 		l.silent = ""
 	}
-	if !contains(l.configured, l.last) {
+	if !l.isAtConfigured() {
 		l.reachesMembers, l.configuredOnly = true, 0
 	}
 }

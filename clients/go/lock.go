@@ -33,11 +33,12 @@ type Lock struct {
 type LockOption func(*lockRequest)
 
 type lockRequest struct {
-	shared, waits bool
-	isRepeated    bool // The cell has accepted this request before.
-	delay         time.Duration
-	identity      []byte
-	parent        context.Context // of the lock's context
+	shared, waits, ephemeral bool
+	isExclusive              bool // The option Shared is not allowed.
+	isRepeated               bool // The cell has accepted this request before.
+	delay                    time.Duration
+	identity                 []byte
+	parent                   context.Context // of the lock's context
 }
 
 // Shared acquires the lock together with other shared holders.
@@ -45,6 +46,10 @@ func Shared() LockOption { return func(r *lockRequest) { r.shared = true } }
 
 // LockDelay keeps the lock from others for this long after the holder's session has expired. The limit is a minute.
 func LockDelay(delay time.Duration) LockOption { return func(r *lockRequest) { r.delay = delay } }
+
+// Ephemeral creates a missing lock file as an ephemeral one, which the cell deletes when nobody holds or waits for its
+// lock any more. A permanent file stays permanent.
+func Ephemeral() LockOption { return func(r *lockRequest) { r.ephemeral = true } }
 
 // Lock waits for the lock of a file, which it creates if necessary. The context limits only the wait. After an error,
 // the caller neither holds the lock nor waits for it.
@@ -64,8 +69,8 @@ func (c *Client) lock(ctx context.Context, name string, request lockRequest, opt
 	if request.delay != 0 && (request.delay < time.Millisecond || request.delay > time.Minute) {
 		return nil, about("lock", name, invalid("the lock-delay must be 1ms to 1m, not %v", request.delay))
 	}
-	if request.shared && request.identity != nil {
-		return nil, about("lock", name, invalid("the lock of an election cannot be shared"))
+	if request.shared && request.isExclusive {
+		return nil, about("lock", name, invalid("the lock of an election or a semaphore cannot be shared"))
 	}
 	for pause := time.Duration(0); ; {
 		lock, err := c.acquire(ctx, name, request)
@@ -76,7 +81,7 @@ func (c *Client) lock(ctx context.Context, name string, request lockRequest, opt
 			err, request.isRepeated = nil, true
 		case errors.Is(err, errGone):
 			err = c.outwaitFormerHolder(ctx, request)
-		case request.isRepeated && request.waits:
+		case request.isRepeated && request.waits && !errors.Is(err, ErrRefused):
 			err = c.backOff(ctx, name, err, &pause)
 		}
 		if err != nil {
@@ -97,7 +102,8 @@ func (c *Client) acquire(ctx context.Context, name string, request lockRequest) 
 	l := &Lock{}
 	l.ctx, l.cancel = context.WithCancel(request.parent)
 	l.node, err = c.openWithParents(ctx, name, opening{mode: modeRead | modeWrite, creation: wire.Open_IF_MISSING,
-		lockDelayMs: uint32(request.delay.Milliseconds()), onLoss: l.lose})
+		lockDelayMs: uint32(request.delay.Milliseconds()), onLoss: l.lose, ephemeral: request.ephemeral,
+		standsBy: request.identity != nil})
 	if err != nil {
 		l.cancel()
 		return nil, err
@@ -111,6 +117,9 @@ func (c *Client) acquire(ctx context.Context, name string, request lockRequest) 
 
 func (l *Lock) take(ctx context.Context, request lockRequest) error {
 	n := l.node
+	if request.ephemeral && request.delay > 0 && !n.session.keepsDelayedFiles() {
+		return fmt.Errorf("%w: an ephemeral lock with a lock-delay needs a later release than 0.3.0", ErrUnsupported)
+	}
 	acquire := &wire.Call_Acquire{Acquire: &wire.Acquire{Handle: n.handle.number, Shared: request.shared}}
 	reply, err := n.session.ask(ctx, n.handle, &wire.Call{Body: acquire}, request.waits)
 	if err != nil {
@@ -127,6 +136,13 @@ func (l *Lock) take(ctx context.Context, request lockRequest) error {
 		return ErrLockLost
 	}
 	return nil
+}
+
+// Releases without guards delete an ephemeral file when its holder's session expires, and so skip the lock-delay.
+func (s *session) keepsDelayedFiles() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.calls.hasGuards
 }
 
 // Context is cancelled before another client can get the lock, and by Unlock. Do the work under the lock with it.

@@ -18,22 +18,24 @@ const (
 )
 
 type opening struct {
-	mode, lockDelayMs uint32
-	creation          wire.Open_Creation
-	directory         bool
-	contents          []byte
-	onChange          func(child string)
-	onLoss            func()
+	mode, lockDelayMs              uint32
+	creation                       wire.Open_Creation
+	directory, ephemeral, standsBy bool
+	sequencer                      string
+	contents                       []byte
+	onChange                       func(child string)
+	onLoss                         func()
 }
 
 var newDirectory = opening{mode: modeWrite, creation: wire.Open_IF_MISSING, directory: true}
 
 // A node is an open file or directory.
 type node struct {
-	session *session
-	handle  *handle
-	path    string
-	stat    *wire.Stat
+	session    *session
+	handle     *handle
+	path       string
+	stat       *wire.Stat
+	wasCreated bool
 }
 
 // pathIn checks a name, and removes the prefix /ls/CELL.
@@ -81,20 +83,22 @@ func (c *Client) open(ctx context.Context, name string, how opening) (*node, err
 	if err != nil {
 		return nil, err
 	}
-	h := &handle{number: s.lastHandle.Add(1), onChange: how.onChange, onLoss: how.onLoss, closed: make(chan struct{})}
+	h := &handle{number: s.lastHandle.Add(1), onChange: how.onChange, onLoss: how.onLoss,
+		standsBy: how.standsBy, closed: make(chan struct{})}
 	request := &wire.Open{Handle: h.number, Path: path, Mode: how.mode, LockDelayMs: how.lockDelayMs,
-		Creation: how.creation, Directory: how.directory, Contents: how.contents}
+		Creation: how.creation, Directory: how.directory, Ephemeral: how.ephemeral, Contents: how.contents}
 	if how.onChange != nil && how.directory {
 		request.Events = uint32(wire.EventBits_EVENT_CHILD_CHANGED)
 	} else if how.onChange != nil {
 		request.Events = uint32(wire.EventBits_EVENT_CONTENT_CHANGED)
 	}
-	reply, err := s.ask(ctx, h, &wire.Call{Body: &wire.Call_Open{Open: request}}, false)
+	reply, err := s.ask(ctx, h, &wire.Call{Body: &wire.Call_Open{Open: request}, Sequencer: how.sequencer}, false)
 	if err != nil {
 		s.close(h, nil)
 		return nil, err
 	}
-	return &node{session: s, handle: h, path: path, stat: reply.GetOpened().GetStat()}, nil
+	opened := reply.GetOpened()
+	return &node{session: s, handle: h, path: path, stat: opened.GetStat(), wasCreated: opened.GetCreated()}, nil
 }
 
 // openWithParents works upwards from the node, so that it needs no permissions on the directories that exist.
@@ -105,7 +109,9 @@ func (c *Client) openWithParents(ctx context.Context, name string, how opening) 
 		if !errors.Is(err, ErrNotExist) || parent == "/" {
 			return n, err
 		}
-		if n, err = c.openWithParents(ctx, parent, newDirectory); err == nil {
+		directory := newDirectory
+		directory.sequencer = how.sequencer
+		if n, err = c.openWithParents(ctx, parent, directory); err == nil {
 			n.close()
 		} else if !errors.Is(err, errGone) {
 			return nil, err
@@ -141,6 +147,28 @@ func (n *node) read(ctx context.Context) (File, *wire.Stat, error) {
 func (n *node) writing(contents []byte, generation uint64) *wire.Call {
 	request := &wire.SetContents{Handle: n.handle.number, Contents: contents, Generation: generation}
 	return &wire.Call{Body: &wire.Call_SetContents{SetContents: request}}
+}
+
+func (n *node) deleting() *wire.Call {
+	return &wire.Call{Body: &wire.Call_Delete{Delete: &wire.Delete{Handle: n.handle.number}}}
+}
+
+func guarded(call *wire.Call, sequencer string) *wire.Call {
+	call.Sequencer = sequencer
+	return call
+}
+
+func (n *node) list(ctx context.Context) ([]*wire.Directory_Entry, error) {
+	request := &wire.ReadDirectory{Handle: n.handle.number}
+	reply, err := n.ask(ctx, &wire.Call{Body: &wire.Call_ReadDirectory{ReadDirectory: request}})
+	return reply.GetDirectory().GetEntries(), err
+}
+
+// isStale reports whether the node was deleted or its session has ended. Both cause a last call of onChange.
+func (n *node) isStale() bool {
+	n.session.mu.Lock()
+	defer n.session.mu.Unlock()
+	return n.handle.isInvalid || n.session.err != nil
 }
 
 func (n *node) close() { n.session.close(n.handle, nil) }

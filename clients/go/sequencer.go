@@ -19,9 +19,14 @@ func exclusiveSequencer(path string, generation uint64) string {
 	return fmt.Sprintf("conclave-lock/1 x %x %s", generation, path)
 }
 
+// mayBeSequencer reports whether the text can be sent to the cell, which parses it.
+func mayBeSequencer(text string) bool {
+	return text != "" && len(text) <= 2*pathBytesMax && utf8.ValidString(text)
+}
+
 // CheckSequencer asks the cell whether the sequencer's lock is still held.
 func (c *Client) CheckSequencer(ctx context.Context, sequencer string) (bool, error) {
-	if len(sequencer) > 2*pathBytesMax || !utf8.ValidString(sequencer) {
+	if sequencer != "" && !mayBeSequencer(sequencer) {
 		return false, nil
 	}
 	for {

@@ -36,23 +36,26 @@ type session struct {
 	safeUntil  atomic.Int64
 	lastHandle atomic.Uint64
 
-	mu                  *sync.Mutex
-	err                 error
-	calls               *calls
-	link                *link // It is nil until Welcome.
-	hello               *wire.Hello
-	cell                string
-	lease               time.Duration
-	epoch, acknowledged uint64
-	isSafe              bool
-	expiry              time.Duration
-	timeouts            int
-	failures            map[string]error
-	unlocked            chan struct{} // It is poked when the last holder leaves.
+	mu                      *sync.Mutex
+	err                     error
+	calls                   *calls
+	link                    *link // It is nil until Welcome.
+	hello                   *wire.Hello
+	cell                    string
+	lease                   time.Duration
+	epoch, acknowledged     uint64
+	isSafe                  bool
+	expiry                  time.Duration
+	timeouts, briefTimeouts int
+	briefPatience           time.Duration // It limits an attempt to resume the session behind a load balancer.
+	failures                map[string]error
+	unlocked                chan struct{} // It is poked when the last holder leaves.
 }
 
 func startSession(c *Client) *session {
-	s := &session{client: c, mu: &c.mu, calls: newCalls(), hello: c.hello(), failures: map[string]error{},
+	hello := &wire.Hello{Protocol: 1, NoCache: true, LearnsMembers: true, Stays: true,
+		LeaseMs: uint32(c.config.TTL.Milliseconds())}
+	s := &session{client: c, mu: &c.mu, calls: newCalls(), hello: hello, failures: map[string]error{},
 		opened: make(chan struct{}), over: make(chan struct{}), unlocked: make(chan struct{}, 1)}
 	s.life, s.endLife = context.WithCancel(context.Background())
 	go s.keepConnected()
@@ -84,6 +87,9 @@ func (s *session) ask(ctx context.Context, h *handle, message *wire.Call, waits 
 	if s.err != nil || ctx.Err() != nil {
 		return nil, s.whyUnanswered(ctx)
 	}
+	if h != nil && h.isClosing { // Delete uses the handle of a lock, whose holder may unlock at any time.
+		return nil, errGone
+	}
 	c := s.calls.submit(h, message, waits)
 	s.flush()
 	s.mu.Unlock()
@@ -93,6 +99,9 @@ func (s *session) ask(ctx context.Context, h *handle, message *wire.Call, waits 
 	case <-ctx.Done():
 	}
 	s.mu.Lock()
+	if c.err != nil {
+		return nil, c.err
+	}
 	if c.reply == nil {
 		s.calls.abandon(c)
 		return nil, s.whyUnanswered(ctx)
@@ -104,6 +113,9 @@ func (s *session) ask(ctx context.Context, h *handle, message *wire.Call, waits 
 func (s *session) close(h *handle, last *wire.Call) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if h.isClosing {
+		return
+	}
 	if last != nil {
 		s.calls.submit(h, last, false)
 	}
@@ -149,6 +161,7 @@ func (s *session) end() error {
 func (s *session) checkClock() {
 	if s.isSafe && s.safeFor() <= 0 {
 		s.isSafe = false
+		s.client.announceState()
 		s.tellHolders()
 		go s.client.config.Logger.Printf(
 			"conclave: the lease could not be renewed, so locks are given up and calls wait for a master%s",
@@ -166,10 +179,11 @@ func (s *session) granted(requested, length time.Duration) {
 		s.safeUntil.Store(until)
 	}
 	s.isSafe = s.isSafe || s.safeFor() > 0
-	s.expiry, s.timeouts, s.failures = end+grace, 0, map[string]error{}
+	s.expiry, s.timeouts, s.briefTimeouts, s.failures = end+grace, 0, 0, map[string]error{}
 	if !isClosed(s.opened) {
 		close(s.opened)
 	}
+	s.client.announceState()
 }
 
 func (s *session) flush() {
@@ -186,6 +200,7 @@ func (s *session) fail(err error) {
 		s.tellHolders()
 		s.tellWatchers()
 		close(s.over)
+		s.client.announceState()
 	}
 }
 

@@ -8,7 +8,9 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
+	"sort"
 	"strconv"
 	"strings"
 	"sync"
@@ -20,13 +22,17 @@ import (
 )
 
 var (
-	client   *conclave.Client
-	timeout  = time.Minute
-	locks    = map[string]*conclave.Lock{}
-	watches  = map[string]*conclave.Watch{}
-	terms    sync.Map
-	verifier conclave.Verifier
-	digits   = map[bool]int{true: 1}
+	client        *conclave.Client
+	timeout       = time.Minute
+	locks         = map[string]*conclave.Lock{}
+	watches       = map[string]*conclave.Watch{}
+	registrations = map[string]*conclave.Registration{}
+	directories   = map[string]*conclave.Feed[map[string]string]{}
+	leaders       = map[string]*conclave.Feed[string]{}
+	lockOptions   = map[string]conclave.LockOption{"s": conclave.Shared(), "ephemeral": conclave.Ephemeral()}
+	terms         sync.Map
+	verifier      conclave.Verifier
+	digits        = map[bool]int{true: 1}
 )
 
 var names = map[error]string{
@@ -35,7 +41,7 @@ var names = map[error]string{
 	conclave.ErrPermission: "permission_denied", conclave.ErrTooLarge: "too_large", conclave.ErrInvalid: "bad_argument",
 	conclave.ErrLockHeld: "lock_held", conclave.ErrLockLost: "lock_not_held", conclave.ErrClosed: "session_expired",
 	conclave.ErrSessionExpired: "session_expired", conclave.ErrRefused: "session_expired",
-	context.DeadlineExceeded: "timeout",
+	context.DeadlineExceeded: "timeout", conclave.ErrUnsupported: "unsupported", fs.ErrExist: "node_exists",
 }
 
 func must[T any](value T, err error) T {
@@ -49,11 +55,16 @@ func number(text string) uint64 { return must(strconv.ParseUint("0"+text, 10, 64
 
 func connect(ctx context.Context, words []string) (err error) {
 	config := conclave.Config{Servers: words[0], TTL: time.Duration(number(words[1])) * time.Millisecond}
+	if config.Servers == "-" {
+		config.Servers = ""
+	}
 	if len(words) > 2 {
+		config.User, config.Password = words[5], words[6]
+	}
+	if len(words) > 2 && words[2] != "" {
 		config.TLS = &tls.Config{RootCAs: x509.NewCertPool(),
 			Certificates: []tls.Certificate{must(tls.LoadX509KeyPair(words[3], words[4]))}}
 		config.TLS.RootCAs.AppendCertsFromPEM(must(os.ReadFile(words[2])))
-		config.User, config.Password = words[5], words[6]
 	}
 	client, err = conclave.Dial(ctx, config)
 	return err
@@ -115,6 +126,9 @@ func run(ctx context.Context, command string, words []string) (result any, err e
 	case "mkdir":
 		err = client.Mkdir(ctx, path)
 	case "delete":
+		if len(words) > 1 {
+			return "", client.ForceDelete(ctx, path)
+		}
 		err = client.Delete(ctx, path)
 	case "children":
 		children, err := client.Children(ctx, path)
@@ -124,7 +138,13 @@ func run(ctx context.Context, command string, words []string) (result any, err e
 		if command == "try" {
 			acquire = client.TryLock
 		}
-		lock, err := acquire(ctx, path, map[string][]conclave.LockOption{"s": {conclave.Shared()}}[words[1]]...)
+		var options []conclave.LockOption
+		for _, word := range words[1:] {
+			if word != "x" {
+				options = append(options, lockOptions[word])
+			}
+		}
+		lock, err := acquire(ctx, path, options...)
 		if err != nil {
 			return nil, err
 		}
@@ -134,7 +154,7 @@ func run(ctx context.Context, command string, words []string) (result any, err e
 		return digits[locks[path].Context().Err() == nil], nil
 	case "told":
 		<-locks[path].Context().Done()
-	case "unlock":
+	case "unlock", "unpermit":
 		err = locks[path].Unlock()
 	case "check":
 		isValid, err := client.CheckSequencer(ctx, strings.Join(words, " "))
@@ -158,6 +178,51 @@ func run(ctx context.Context, command string, words []string) (result any, err e
 		return describe(watches[path].Latest()), watches[path].Err()
 	case "close":
 		client.Close() // On a busy machine, the confirmation may come too late.
+	default:
+		return runRecipe(ctx, command, path, words)
+	}
+	return "", err
+}
+
+func runRecipe(ctx context.Context, command, path string, words []string) (result any, err error) {
+	switch command {
+	case "guarded":
+		return locks[path].Guard().Write(ctx, words[1], []byte(words[2]))
+	case "fenced":
+		end := len(words) - 2
+		return client.Guard(strings.Join(words[:end], " ")).Write(ctx, words[end], []byte(words[end+1]))
+	case "register":
+		registrations[path], err = client.Register(ctx, path, []byte(words[1]))
+	case "unregister":
+		err = registrations[path].Close()
+	case "follow":
+		directories[path], err = client.WatchDirectory(context.Background(), path)
+	case "members":
+		var members []string
+		for name, contents := range directories[path].Latest() {
+			members = append(members, name+"="+contents)
+		}
+		sort.Strings(members)
+		return strings.Join(members, " "), directories[path].Err()
+	case "permit", "trypermit":
+		acquire := client.Permit
+		if command == "trypermit" {
+			acquire = client.TryPermit
+		}
+		permit, err := acquire(ctx, path, int(number(words[1])))
+		if err != nil {
+			return nil, err
+		}
+		locks[path] = permit
+	case "observe":
+		leaders[path], err = client.WatchLeader(context.Background(), path)
+	case "observed":
+		if identity := leaders[path].Latest(); identity != "" {
+			return identity, leaders[path].Err()
+		}
+		return "-", leaders[path].Err()
+	case "state":
+		return client.State(), nil
 	default:
 		panic("unknown command " + command)
 	}
