@@ -12,17 +12,19 @@ from . import txn
 from .aio import AsyncClient, AsyncLock
 from .backend import File
 from .client import Client
-from .errors import CallError, Code, LockHeld, LockLost, SessionExpired
+from .direct.machine import ConnectionState
+from .discovery import AsyncRegistration, Registration
+from .errors import CallError, Code, LockHeld, LockLost, SessionExpired, Unsupported
 from .handle import Event, EventKind, Handle
 from .lock import Lock
 from .locks import Locks
 from .sequencer import SequencerVerifier
-from .watch import Watch
+from .watch import ValueWatch, Watch
 
-__all__ = ["AsyncClient", "AsyncLock", "CallError", "Client", "Code", "Event", "EventKind", "File",
-           "GatewayUnreachable", "Group", "GroupMember", "GroupMessage", "GroupOrder", "GroupOut", "GroupService",
-           "GroupView", "Handle", "Lock", "LockHeld", "LockLost", "Locks", "SequencerVerifier", "Session",
-           "SessionExpired", "State", "Watch", "txn"]
+__all__ = ["AsyncClient", "AsyncLock", "AsyncRegistration", "CallError", "Client", "Code", "ConnectionState", "Event",
+           "EventKind", "File", "GatewayUnreachable", "Group", "GroupMember", "GroupMessage", "GroupOrder", "GroupOut",
+           "GroupService", "GroupView", "Handle", "Lock", "LockHeld", "LockLost", "Locks", "Registration",
+           "SequencerVerifier", "Session", "SessionExpired", "State", "Unsupported", "ValueWatch", "Watch", "txn"]
 
 if TYPE_CHECKING:
     from .group import Group, GroupMember, GroupMessage, GroupOrder, GroupOut, GroupService, GroupView

@@ -3,7 +3,7 @@
 Deadlines (`until_s`) are times of clock.py, and None means no deadline. Calls raise CallError or TimeoutError.
 """
 import enum
-from typing import Any, Callable, NamedTuple, Optional, Protocol
+from typing import Any, Callable, List, NamedTuple, Optional, Protocol
 
 from .waiting import Signal, Steps
 
@@ -20,6 +20,14 @@ class Grant(NamedTuple):
     generation: int
 
 
+class Entry(NamedTuple):
+    """A child of a directory."""
+
+    name: str
+    generation: int
+    is_directory: bool
+
+
 class Creation(enum.IntEnum):
     """Both protocols use these numbers."""
 
@@ -34,7 +42,10 @@ class Opening(NamedTuple):
     creation: Creation = Creation.NEVER
     directory: bool = False
     contents: bytes = b""
+    ephemeral: bool = False  # A file that is created goes when nobody has it open.
+    sequencer: str = ""  # The node is created only while this is valid. A gateway cannot check that.
     lock_delay_s: float = 0.0
+    stands_by: bool = False  # Waiting for the lock is part of no deadlock.
     # It is called when the node may have changed or gone, with "" or, for a directory, with the name of a child.
     on_change: Optional[Callable[[str], None]] = None
 
@@ -43,6 +54,8 @@ class Node(Protocol):
     """An open file or directory."""
 
     first_generation: int  # of the contents with which it was created
+    was_created: bool
+    is_ephemeral: bool
     lost: Signal  # It is set before another client can get the lock that this node has acquired.
     handle: Any  # Lock.file
 
@@ -53,6 +66,8 @@ class Node(Protocol):
         """The node was deleted, or its holder was evicted."""
 
     async def read(self, until_s: Optional[float]) -> File: ...
+
+    async def entries(self, until_s: Optional[float]) -> List[Entry]: ...
 
     async def write(self, contents: bytes, generation: Optional[int], until_s: Optional[float]) -> int:
         """Returns the new generation."""
@@ -68,7 +83,10 @@ class Node(Protocol):
 
 class Backend(Protocol):
     is_direct: bool  # Programs that use a gateway handle expired sessions and lost locks themselves.
-    closed: Signal  # No further session will be opened.
+
+    @property
+    def closed(self) -> Signal:
+        """Is set when no further session will be opened."""
 
     @property
     def lease_s(self) -> float: ...

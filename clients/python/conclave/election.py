@@ -20,17 +20,18 @@ class Election:
     This is not an iterator itself, so that `break` drops the generator, which resigns.
     """
 
-    def __init__(self, client: HasBackend, name: str, identity: str, lock_delay_s: float) -> None:
+    def __init__(self, client: HasBackend, name: str, identity: str, lock_delay_s: float, ephemeral: bool) -> None:
         self._client = client
         self._name = name
         self._identity = encode_identity(identity)
         self._lock_delay_s = lock_delay_s
+        self._ephemeral = ephemeral
         self._is_entered = False
 
     def __iter__(self) -> Iterator[Lock]:
         self._is_entered = True
         lock = Lock(self._client, self._name, shared=False, timeout_s=None, lock_delay_s=self._lock_delay_s,
-                    identity=self._identity)
+                    identity=self._identity, ephemeral=self._ephemeral)
         with contextlib.suppress(SessionExpired):  # The client was closed.
             while True:
                 with contextlib.suppress(LockLost), lock as term:

@@ -59,10 +59,17 @@ class SessionExpired(CallError):
 
 
 class LockLost(CallError):
-    """Another client may have held the lock before this one left its `with` block."""
+    """Another client may have held the lock before this one released it, or before a guarded write."""
 
     def __init__(self, message: str) -> None:
         super().__init__(Code.LOCK_NOT_HELD, message)
+
+
+class Unsupported(CallError):
+    """The cell, or the gateway, lacks a feature that the call needs. Nothing was changed."""
+
+    def __init__(self, message: str) -> None:
+        super().__init__(Code.BAD_ARGUMENT, message)
 
 
 class LockHeld(TimeoutError):

@@ -1,10 +1,10 @@
 """The Backend for a gateway. Its calls block the calling thread, so it does not serve asyncio."""
 import contextlib
 import threading
-from typing import Any, Optional, Set
+from typing import Any, List, Optional, Set
 
-from .backend import File, Grant, Opening
-from .errors import CallError, LockHeld
+from .backend import Entry, File, Grant, Opening
+from .errors import CallError, LockHeld, Unsupported
 from .handle import Event, Handle
 from .lease import NOTICE
 from .v1 import lock_service_pb2 as pb
@@ -12,9 +12,11 @@ from .waiting import Signal, Steps, left_s, run
 
 
 class GatewayNode:
-    def __init__(self, backend: "Gateway", handle: Handle, first_generation: int) -> None:
+    def __init__(self, backend: "Gateway", handle: Handle, stat: Any) -> None:
         self.handle: Any = handle
-        self.first_generation = first_generation
+        self.first_generation: int = stat.instance
+        self.was_created = handle.created
+        self.is_ephemeral: bool = stat.ephemeral
         self.lost = Signal()
         self._backend = backend
         self._session = backend.session
@@ -32,6 +34,10 @@ class GatewayNode:
     async def read(self, until_s: Optional[float]) -> File:
         reply = self._session.read("GetContents", pb.GetContentsRequest(handle=self.handle.id), left_s(until_s))
         return File(reply.contents, reply.stat.content_generation)
+
+    async def entries(self, until_s: Optional[float]) -> List[Entry]:
+        reply = self._session.read("ReadDirectory", pb.ReadDirectoryRequest(handle=self.handle.id), left_s(until_s))
+        return [Entry(each.name, each.stat.content_generation, each.stat.directory) for each in reply.entries]
 
     async def write(self, contents: bytes, generation: Optional[int], until_s: Optional[float]) -> int:
         request = pb.SetContentsRequest(handle=self.handle.id, contents=contents, generation=generation)
@@ -90,14 +96,18 @@ class Gateway:
             if opening.on_change:
                 opening.on_change(event.child)
 
+        if opening.ephemeral and opening.lock_delay_s:
+            raise Unsupported("an ephemeral lock with a lock-delay needs conclave.Client: a gateway does not report "
+                              "whether the cell keeps the file during the delay")
         watches = opening.on_change is not None
         request = pb.OpenRequest(
             name=name, read=opening.read, write=opening.write, creation=int(opening.creation),
             directory=opening.directory, contents=opening.contents, lock_delay_ms=round(opening.lock_delay_s * 1000),
+            ephemeral=opening.ephemeral,
             contents_events=watches and not opening.directory, child_events=watches and opening.directory)
         reply = self.session.change("Open", request, left_s(until_s))
         handle = self.session._adopt(reply, name, on_event if watches else None)
-        return GatewayNode(self, handle, reply.stat.instance)
+        return GatewayNode(self, handle, reply.stat)
 
     def spawn(self, steps: Steps[None]) -> None:
         try:

@@ -1,16 +1,20 @@
 """Acquires and releases a lock, for threads and asyncio and for both ways of connecting."""
+import contextvars
 import copy
+import math
 import os
 import threading
 import weakref
-from typing import Any, Callable, Generic, List, NamedTuple, Optional, Sequence, Tuple, TypeVar, Union, cast
+from typing import (Any, Awaitable, Callable, Generic, List, NamedTuple, Optional, Sequence, Tuple, TypeVar, Union,
+                    cast)
 
 from .backend import Backend, Creation, Grant, HasBackend, Node, Opening
 from .clock import now_s
 from .dropped import warn_of_dropped
 from .errors import CallError, Code, LockHeld, LockLost, SessionExpired
-from .paths import open_with_parents
+from .paths import open_with_parents, split_cell
 from .retries import Retries, warn
+from .statement import Statement
 from .waiting import Signal, deadline_after, left_s, run, wait, wait_for_any
 
 T = TypeVar("T")
@@ -64,14 +68,38 @@ class Lost(threading.Event):
     clear = set
 
 
+class Flow:
+    """Stands for a thread, a task, or one job of a thread pool that gives each job a context, as FastAPI's does."""
+
+    token: "contextvars.Token[Flow]"
+
+    @staticmethod
+    def current() -> "Flow":
+        try:
+            flow = FLOW.get()
+            FLOW.reset(flow.token)  # This fails if the context is a copy of the one that has set the variable.
+        except (LookupError, ValueError, RuntimeError):
+            flow = Flow()
+        flow.token = FLOW.set(flow)
+        return flow
+
+
+FLOW: "contextvars.ContextVar[Flow]" = contextvars.ContextVar("conclave.flow")
+
+
 class Hold:
     """One acquisition. `owner` is the thread or task that made it."""
 
-    def __init__(self, name: str, node: Node, grant: Grant, owner: object, identity_generation: int) -> None:
+    def __init__(self, name: str, node: Node, grant: Grant, owner: object, identity_generation: int, is_shared: bool,
+                 statement: Optional[Statement]) -> None:
         self.name = name
         self.node = node
         self.grant = grant
         self.owner = owner
+        self.is_shared = is_shared
+        self.statement = statement
+        self.flow = Flow.current()  # It is part of a key of HOLDS.
+        self.claim = threading.Lock()  # It is taken by the call of release() that ends this acquisition.
         self.thread = threading.current_thread()
         self._identity_generation = identity_generation
         self._process = os.getpid()
@@ -97,15 +125,22 @@ class Hold:
                             "session ends: use a `with` statement")
 
 
-# The keys are the backend's ID, the owner's ID and the path.
 HOLDS: "weakref.WeakValueDictionary[Tuple[int, int, str], Hold]" = weakref.WeakValueDictionary()
+# Opens and locks a file, and returns its name too. It adds each node that it opens to the list.
+Take = Callable[[str, Opening, Patience, List[Node]], Awaitable[Tuple[str, Node, Grant]]]
+
+
+def key_of(backend: Backend, name: str) -> Tuple[int, int, str]:
+    """Returns the key under which HOLDS has the caller's acquisition of a lock."""
+    return id(backend), id(Flow.current()), split_cell(name)[1] if isinstance(name, str) else name
 
 
 class BaseLock:
     """Several threads or tasks may enter one lock object. Each of them acquires the lock for itself."""
 
     def __init__(self, session: HasBackend, name: str, *, shared: bool, timeout_s: Optional[float],
-                 lock_delay_s: float, identity: bytes = b"") -> None:
+                 lock_delay_s: float, identity: bytes = b"", ephemeral: bool = False,
+                 take: Optional[Take] = None) -> None:
         self.name = name
         self._taken = False  # or tried
         self._backend: Backend = session._backend
@@ -113,6 +148,8 @@ class BaseLock:
         self._timeout_s = timeout_s
         self._lock_delay_s = lock_delay_s
         self._identity = identity
+        self._ephemeral = ephemeral
+        self._take = take  # A semaphore chooses one of several files.
         self._holds: List[Hold] = []
         self._latest: Optional[Hold] = None
         self._is_bound = False  # It stands for `_latest` only.
@@ -166,18 +203,19 @@ class BaseLock:
         view._latest, view._is_bound = hold, True
         return view
 
-    async def _enter(self, patience: Patience) -> Hold:
+    async def _enter(self, patience: Patience, statement: Optional[Statement] = None, is_block: bool = True) -> Hold:
+        """Another thread may end an acquisition that is not a block, so waiting for it need not be a deadlock."""
         self._taken, self._is_bound = True, False
-        key = id(self._backend), id(self._owner()), self.name
-        if (own := HOLDS.get(key)) and own.is_held() and not self._shared and patience.until_s is None:
-            if own in self._holds and self._backend.is_direct:
+        own = HOLDS.get(key_of(self._backend, self.name))
+        if own and own.is_held() and not self._shared and not self._take and patience.until_s is None:
+            if own in self._holds and self._backend.is_direct and is_block:
                 raise RuntimeError(f"the lock of {self.name} is not reentrant, and would wait for itself forever")
             warn(f"{self.name}: this thread or task waits for a lock that it has acquired; locks are not reentrant")
         retries = Retries() if self._identity and self._latest else None
         while True:
             try:
-                self._holds.append(hold := await self._acquire(patience))
-                self._latest = HOLDS[key] = hold
+                hold = await self._acquire(patience, statement)
+                self._latest = HOLDS[key_of(self._backend, hold.name)] = hold
                 return hold
             except (SessionExpired, LockLost):
                 if self._backend.closed.is_set:
@@ -186,22 +224,43 @@ class BaseLock:
             except CallError as error:
                 if error.code == Code.HANDLE_INVALID and self._backend.is_direct:
                     await self._outwait_former_holder(patience)
-                elif retries and patience.until_s is None:
+                elif retries and patience.until_s is None and error.code != Code.NO_SESSION:
                     await retries.pause_after(error, self._backend.closed)
                 else:
                     raise
 
-    async def _acquire(self, patience: Patience) -> Hold:
-        opening = Opening(read=True, write=True, creation=Creation.IF_MISSING, lock_delay_s=self._lock_delay_s)
-        node = await open_with_parents(self._backend, self.name, opening, patience.until_s)
+    async def _take_file(self, name: str, opening: Opening, patience: Patience,
+                         opened: List[Node]) -> Tuple[str, Node, Grant]:
+        while not opened:
+            try:
+                opened.append(await open_with_parents(self._backend, name, opening, patience.until_s))
+            except CallError as error:
+                # A repeated Open finds that the cell has removed the file that the first one created.
+                if error.code != Code.HANDLE_INVALID or not opening.ephemeral:
+                    raise
+        return name, opened[0], await opened[0].acquire(self._shared, patience.waits, patience.until_s)
+
+    async def _acquire(self, patience: Patience, statement: Optional[Statement]) -> Hold:
+        opening = Opening(read=True, write=True, creation=Creation.IF_MISSING, lock_delay_s=self._lock_delay_s,
+                          ephemeral=self._ephemeral, stands_by=bool(self._identity))
+        opened: List[Node] = []
+        hold = None
         try:
-            grant = await node.acquire(self._shared, patience.waits, patience.until_s)
+            name, node, grant = await (self._take or self._take_file)(self.name, opening, patience, opened)
             written = await node.write(self._identity, None, patience.until_s) if self._identity else 0
+            for closed in [other.close() for other in opened if other is not node]:
+                await wait(min(patience.until_s or math.inf, now_s() + RELEASE_S), closed)
             if self._backend.is_direct and not node.is_held():
                 raise LockLost(f"{self.name}: the lock was lost while it was being acquired")
-            return Hold(self.name, node, grant, self._owner(), written)
+            hold = Hold(name, node, grant, self._owner(), written, self._shared, statement)
+            self._holds.append(hold)
+            return hold
         except BaseException as error:
-            node.close()
+            if hold in self._holds:
+                self._holds.remove(hold)
+            for node in opened:
+                node.lost.set()
+                node.close()
             if isinstance(error, CallError) and error.code in (Code.LOCK_HELD, Code.LOCK_DELAYED):
                 raise LockHeld(f"{self.name}: the lock is already held") from None
             raise
@@ -214,10 +273,27 @@ class BaseLock:
         if not patience.waits or (rest_s is not None and rest_s <= pause_s):
             raise LockHeld(f"{self.name}: the lock file was deleted, and its holder may still be working") from None
 
-    def _release(self) -> Union[Signal, LockLost, None]:
+    def _hold_of(self, statement: Optional[Statement]) -> Optional[Hold]:
+        """Returns the acquisition that a statement has made, even in another thread."""
+        if statement is None or not statement.has_begun:
+            return self._hold()
+        return next((hold for hold in self._holds[:] if hold.statement is statement), None)
+
+    def _patience_of_acquire(self, blocking: bool, timeout_s: Optional[float]) -> Patience:
+        if not blocking and timeout_s is not None:
+            raise ValueError("acquire() takes no timeout with blocking=False")
+        return Patience.of(0 if not blocking else self._timeout_s if timeout_s is None else timeout_s)
+
+    def _hold_to_release(self) -> Hold:
+        """Threads that release at the same moment must each get another acquisition, as with a semaphore."""
+        for hold in [self._hold()] if self._is_bound else [self._own_hold(), *self._holds]:
+            if hold and hold.claim.acquire(blocking=False):
+                return hold
+        raise RuntimeError(f"the lock of {self.name} was not acquired, or has already been released")
+
+    def _release(self, hold: Optional[Hold]) -> Union[Signal, LockLost, None]:
         """Starts the release. Returns what the caller may wait for, or the loss that it has to report."""
-        hold = self._hold()
-        if hold is None:
+        if hold is None or hold not in self._holds:
             return None
         outcome: Union[Signal, LockLost, None] = None
         if not hold.is_inherited():
@@ -227,16 +303,16 @@ class BaseLock:
                 reason = ("the client was closed" if self._backend.closed.is_set else
                           "its file was deleted or its holder was evicted" if hold.node.is_invalid() else
                           "the lease was not renewed in time")
-                outcome = LockLost(f"{self.name}: the lock was lost before the end of the block, because {reason}")
+                outcome = LockLost(f"{self.name}: the lock was lost before its release, because {reason}")
         self._holds.remove(hold)
         return outcome
 
 
-async def leave(locks: Sequence[BaseLock]) -> Optional[LockLost]:
+async def leave(holds: Sequence[Tuple[BaseLock, Optional[Hold]]]) -> Optional[LockLost]:
     """Releases the locks, and returns an error if one of them had been lost."""
     until_s = now_s() + RELEASE_S
-    outcomes = [lock._release() for lock in reversed(locks)]
-    for lock, outcome in zip(reversed(locks), outcomes):
+    outcomes = [lock._release(hold) for lock, hold in reversed(holds)]
+    for (lock, _), outcome in zip(reversed(holds), outcomes):
         if isinstance(outcome, Signal) and not await wait(until_s, outcome):
             warn(f"{lock.name}: the cell has not confirmed the release, which continues in the background")
     return next((outcome for outcome in outcomes if isinstance(outcome, LockLost)), None)

@@ -1,5 +1,4 @@
 """Several locks at once."""
-import contextlib
 import copy
 from typing import Dict, Iterable, List, Optional, Tuple
 
@@ -9,6 +8,7 @@ from .errors import CallError, Code, LockLost
 from .holding import Lost, Patience
 from .lock import Lock, exit_all
 from .paths import split_cell
+from .statement import Exit, Statement, begin_statement
 
 
 class Locks:
@@ -17,12 +17,13 @@ class Locks:
     """
 
     def __init__(self, session: HasBackend, names: Iterable[str], *, shared: Iterable[str], timeout_s: Optional[float],
-                 lock_delay_s: float):
+                 lock_delay_s: float, ephemeral: bool = False):
         if isinstance(shared, (str, bool)):
             raise TypeError('shared must be a list of paths, as in locks("/a", shared=["/b"])')
         self._is_direct = session._backend.is_direct
         # by their paths, each node once
-        self.locks = [Lock(session, name, shared=is_shared, timeout_s=timeout_s, lock_delay_s=lock_delay_s)
+        self.locks = [Lock(session, name, shared=is_shared, timeout_s=timeout_s, lock_delay_s=lock_delay_s,
+                           ephemeral=ephemeral)
                       for name, is_shared in lock_order(names, shared)]
         for lock in self.locks:
             lock._taken = True  # This object gives one warning for all of them.
@@ -53,20 +54,25 @@ class Locks:
         patience = Patience.of(self._timeout_s)
         view = copy.copy(self)
         view.locks = []
-        acquired: List[Lock] = []
-        with contextlib.ExitStack() as entered:
-            entered.callback(exit_all, acquired, is_failing=True)
+        statement = begin_statement(self, self._abandon) or Statement(has_begun=True)
+        try:
             for lock in self.locks:
-                view.locks.append(lock._enter_within(patience if patience.waits else Patience.of(0)))
-                acquired.append(lock)
-            for lock in self.locks:
+                view.locks.append(lock._enter_within(patience if patience.waits else Patience.of(0), statement))
+            for lock in view.locks:
                 if not lock.held:
                     raise LockLost(f"{lock.name}: the lock was lost while waiting for the other locks")
-            entered.pop_all()
+        except BaseException:
+            exit_all(self.locks, statement, is_failing=True)
+            raise
         return view if self._is_direct else self
 
-    def __exit__(self, kind: object = None, *_: object) -> None:
-        exit_all(self.locks, is_failing=kind is not None)
+    def _abandon(self, statement: Statement) -> None:
+        for lock in self.locks:
+            lock._abandon(statement)
+
+    @Exit
+    def __exit__(self, kind: object = None, *_: object, statement: Optional[Statement] = None) -> None:
+        exit_all(self.locks, statement, is_failing=kind is not None)
 
 
 def lock_order(names: Iterable[str], shared: Iterable[str] = ()) -> List[Tuple[str, bool]]:

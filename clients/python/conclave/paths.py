@@ -25,18 +25,22 @@ def check_name(name: str) -> None:
         raise CallError(Code.BAD_ARGUMENT, f"invalid path {name!r}: it must begin with /, and have no empty component")
 
 
+def child_of(directory: str, name: str) -> str:
+    return f"{directory.rstrip('/')}/{name}"
+
+
 def parent_of(name: str) -> str:
     return name.rpartition("/")[0] or "/"
 
 
 async def open_with_parents(backend: Backend, name: str, opening: Opening, until_s: Optional[float]) -> Node:
     """Works upwards from the node, so that it needs no permissions on the directories that exist."""
-    missing = [name]
+    missing, directory = [name], NEW_DIRECTORY._replace(sequencer=opening.sequencer)
     while True:
         try:
             if len(missing) == 1:
                 return await backend.open(name, opening, until_s)
-            (await backend.open(missing[-1], NEW_DIRECTORY, until_s)).close()
+            (await backend.open(missing[-1], directory, until_s)).close()
             missing.pop()
         except CallError as error:
             if error.code == Code.NO_NODE and parent_of(missing[-1]) != "/":

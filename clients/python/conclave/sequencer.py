@@ -4,10 +4,16 @@ import threading
 from typing import Dict, Mapping, Optional
 
 SEQUENCER = re.compile(r"conclave-lock/1 ([xs]) 0*([1-9a-fA-F][0-9a-fA-F]{0,15}) (/.*)", re.DOTALL)
+SEQUENCER_LENGTH_MAX = 128 << 10  # No valid one is that long.
 
 
 def exclusive_sequencer(path: str, generation: int) -> str:
     return f"conclave-lock/1 x {generation:x} {path}"
+
+
+def is_exclusive_on(sequencer: str, path: str) -> bool:
+    parts = SEQUENCER.fullmatch(sequencer)
+    return parts is not None and (parts[1], parts[3]) == ("x", path)
 
 
 class SequencerVerifier:

@@ -12,6 +12,7 @@ from typing import Callable, Dict, Iterable, List, Optional
 import grpc
 
 from .clock import now_s
+from .discovery import Members, Registration, register, watch_members
 from .errors import GONE, CallError, Code, SessionExpired, code_of
 from .gateway import Gateway
 from .group import Group, GroupService
@@ -27,7 +28,7 @@ from .txn.ledger import settle
 from .v1 import lock_service_pb2 as pb
 from .v1 import lock_service_pb2_grpc as rpc
 from .waiting import Signal, deadline_after, run, wait_for_any
-from .watch import Watch, start_watch
+from .watch import ValueWatch, Watch, start_watch
 
 ASK_AT_LEAST_S = 0.05   # between two KeepAlives
 ASK_IN_JEOPARDY_S = 0.2
@@ -149,18 +150,27 @@ class Session:
                 self._dispatch(handle, event)
         return handle
 
-    def lock(self, name: str, *, shared: bool = False, timeout_s: Optional[float] = None, lock_delay_s: float = 0.0) -> Lock:
+    def lock(self, name: str, *, shared: bool = False, timeout_s: Optional[float] = None, lock_delay_s: float = 0.0,
+             ephemeral: bool = False) -> Lock:
         """The lock of a file, which is made if there is none: `with session.lock("/x") as lock:`."""
-        return Lock(self, name, shared=shared, timeout_s=timeout_s, lock_delay_s=lock_delay_s)
+        return Lock(self, name, shared=shared, timeout_s=timeout_s, lock_delay_s=lock_delay_s, ephemeral=ephemeral)
 
     def locks(self, *names: str, shared: Iterable[str] = (), timeout_s: Optional[float] = None,
-              lock_delay_s: float = 0.0) -> Locks:
+              lock_delay_s: float = 0.0, ephemeral: bool = False) -> Locks:
         """Several at once, all or none: `with session.locks("/a", "/b", shared=["/c"]) as locks:`."""
-        return Locks(self, names, shared=shared, timeout_s=timeout_s, lock_delay_s=lock_delay_s)
+        return Locks(self, names, shared=shared, timeout_s=timeout_s, lock_delay_s=lock_delay_s, ephemeral=ephemeral)
 
     def watch(self, name: str, *, timeout_s: Optional[float] = None) -> Watch:
         """Follows a file until the session ends. Unlike the events of a handle, it survives the file's deletion."""
         return run(start_watch(self._backend, name, deadline_after(timeout_s)))
+
+    def register(self, name: str, contents: bytes = b"", *, timeout_s: Optional[float] = None) -> Registration:
+        """Keeps an ephemeral file until the registration is closed or the session ends."""
+        return Registration(run(register(self._backend, name, contents, deadline_after(timeout_s))))
+
+    def watch_members(self, directory: str, *, timeout_s: Optional[float] = None) -> ValueWatch[Members]:
+        """Follows the names and contents of the files in a directory, until the session ends."""
+        return run(watch_members(self._backend, directory, deadline_after(timeout_s)))
 
     def group(self, name: str, service: GroupService, *, member: str = "", listens: bool = False,
               timeout_s: Optional[float] = None) -> Group:

@@ -5,6 +5,7 @@ interrupted or cancelled. Their clean-up code therefore runs at once, and must n
 """
 import asyncio
 import contextlib
+import os
 import threading
 import types
 from typing import Any, Callable, Coroutine, Dict, Generator, Optional, Sequence, Tuple, TypeVar
@@ -129,4 +130,5 @@ def run_in_background(steps: Steps[None]) -> None:
         timer.daemon = True
         signal.listen(timer.cancel)
         timer.start()
-    signal.listen(lambda: run_in_background(steps))
+    process = os.getpid()  # With gevent, a forked process inherits the timer.
+    signal.listen(lambda: run_in_background(steps) if process == os.getpid() else None)

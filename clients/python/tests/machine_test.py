@@ -167,7 +167,8 @@ def test_replaced_cell_is_accepted_only_at_a_configured_address():
 
 def test_server_lists():
     assert parse_servers("a, [::1]:65535\n") == parse_servers(["a:2190", "[::1]:65535"])
+    assert parse_servers(",a,,b,") == parse_servers("a,b")
     assert parse_servers("[::1]") == [Address("::1", 2190)]
-    for wrong in "", "a,", "a:0", "a:65536", "http://a", "a:1/chroot", "one=a;two=b", []:
+    for wrong in "", " , ", "2190", "a:0", "a:65536", "http://a", "a:1/chroot", "one=a;two=b", []:
         with pytest.raises(ValueError):
             parse_servers(wrong)

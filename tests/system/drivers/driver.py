@@ -18,19 +18,21 @@ class Threads:
         self.client = None
         self.timeout_s = 60
         self.locks, self.terms, self.watches = {}, {}, {}
+        self.registrations = {}
         self.verifier = conclave.SequencerVerifier()
 
     def do_connect(self, servers, ttl_ms, ca="", certificate="", key="", user="", password=""):
         tls = ssl.create_default_context(cafile=ca) if ca else None
         if certificate:
             tls.load_cert_chain(certificate, key)
-        return self.open(servers, ttl_s=int(ttl_ms) / 1000 or None, tls=tls, user=user, password=password, timeout_s=60)
+        return self.open(None if servers == "-" else servers, ttl_s=int(ttl_ms) / 1000 or None, tls=tls, user=user,
+                         password=password, timeout_s=60)
 
     def open(self, *arguments, **options):
         self.client = conclave.Client(*arguments, **options)
 
     def run(self, command, arguments):
-        if command in ("read", "mkdir", "delete", "children", "leader"):
+        if command in ("read", "mkdir", "children", "leader"):
             return getattr(self.client, command)(*arguments, timeout_s=self.timeout_s)
         return getattr(self, f"do_{command}")(*arguments)
 
@@ -41,11 +43,41 @@ class Threads:
         return self.client.write(path, text.encode(), generation=generation and int(generation),
                                  timeout_s=self.timeout_s)
 
-    def do_lock(self, path, mode):
-        return self.enter(self.client.lock(path, shared=mode == "s", timeout_s=self.timeout_s))
+    def do_guarded(self, lock_path, path, text):
+        guard = self.locks.get(lock_path) or self.terms.get(lock_path) or ""
+        return self.client.write(path, text.encode(), guard=guard, timeout_s=self.timeout_s)
 
-    def do_try(self, path, mode):
-        return self.enter(self.client.lock(path, shared=mode == "s", timeout_s=0))
+    def do_fenced(self, *words):
+        *sequencer, path, text = words
+        return self.client.write(path, text.encode(), guard=" ".join(sequencer), timeout_s=self.timeout_s)
+
+    def do_delete(self, path, force=""):
+        return self.client.delete(path, guard=self.guard_of(path), force=bool(force), timeout_s=self.timeout_s)
+
+    def guard_of(self, path):
+        """A holder in another thread or task has to be named."""
+        return next((lock for lock in (self.locks.get(path), self.terms.get(path)) if lock and lock.held), None)
+
+    def do_lock(self, path, mode, option=""):
+        return self.enter(self.client.lock(path, shared=mode == "s", timeout_s=self.timeout_s, ephemeral=bool(option)))
+
+    def do_try(self, path, mode, option=""):
+        return self.enter(self.client.lock(path, shared=mode == "s", timeout_s=0, ephemeral=bool(option)))
+
+    def do_permit(self, path, count):
+        return self.then(self.enter(self.client.semaphore(path, int(count), timeout_s=self.timeout_s)), lambda _: None)
+
+    def do_trypermit(self, path, count):
+        return self.then(self.enter(self.client.semaphore(path, int(count), timeout_s=0)), lambda _: None)
+
+    def do_unpermit(self, path):
+        return self.do_unlock(path)
+
+    def then(self, result, use):
+        return use(result)
+
+    def keep(self, table, key, result):
+        return self.then(result, lambda value: table.update({key: value}))
 
     def enter(self, lock):
         self.locks[lock.name] = lock.__enter__()
@@ -91,10 +123,31 @@ class Threads:
         return term.generation if term and term.held else 0
 
     def do_watch(self, path):
-        self.watches[path] = self.client.watch(path)
+        return self.keep(self.watches, path, self.client.watch(path))
 
     def do_latest(self, path):
         return self.watches[path].latest
+
+    def do_register(self, path, text):
+        return self.keep(self.registrations, path, self.client.register(path, text.encode(), timeout_s=self.timeout_s))
+
+    def do_unregister(self, path):
+        return self.registrations.pop(path).close()
+
+    def do_follow(self, path):
+        return self.keep(self.watches, ("members", path), self.client.watch_members(path, timeout_s=self.timeout_s))
+
+    def do_members(self, path):
+        return sorted(f"{name}={text.decode()}" for name, text in self.watches["members", path].latest.items())
+
+    def do_observe(self, path):
+        return self.keep(self.watches, ("leader", path), self.client.watch_leader(path, timeout_s=self.timeout_s))
+
+    def do_observed(self, path):
+        return self.watches["leader", path].latest or "-"
+
+    def do_state(self):
+        return self.client.state.value
 
     def do_close(self):
         return self.client.close()
@@ -158,8 +211,8 @@ class Tasks(Threads):
 
         self.candidates.append(asyncio.create_task(self.client.elect(path, identity, lead)))
 
-    async def do_watch(self, path):
-        self.watches[path] = await self.client.watch(path)
+    async def then(self, result, use):
+        return use(await result)
 
 
 def beat(file, identity, term):
@@ -174,7 +227,12 @@ def answer(driver, command, *arguments):
     try:
         result = driver.run(command, arguments)
     except TimeoutError as error:
-        return ["lock_held" if command == "try" and isinstance(error, conclave.LockHeld) else "timeout", error]
+        is_held = command in ("try", "trypermit") and isinstance(error, conclave.LockHeld)
+        return ["lock_held" if is_held else "timeout", error]
+    except ValueError as error:
+        return ["bad_argument", error]
+    except conclave.Unsupported as error:
+        return ["unsupported", error]
     except conclave.CallError as error:
         return ["session_expired" if error.code == conclave.Code.NO_SESSION else error.code.name.lower(), error]
     if isinstance(result, conclave.File):

@@ -4,16 +4,19 @@ Invariants:
   C1  A call that was sent is repeated under its number until it is answered, even if its caller has left.
   C2  Close is sent only when the handle's other calls are answered, so nothing can take effect after it.
   C3  A new master gets nothing but Reopen until it has answered that.
+  C4  A call with a sequencer is never sent to a master that would ignore it. This is the one exception to C1.
 """
 import collections
 from typing import Any, Callable, Dict, Iterator, List, Optional, OrderedDict, Set
 
+from ..errors import CallError, Code, Unsupported
 from ..v1 import chubby_pb2 as pb
 from ..waiting import Signal
 
 CALLS_MAX = 256
 BYTES_IN_FLIGHT_MAX = 512 << 10  # A KeepAlive waits behind them.
 REOPEN_BYTES_MAX = 512 << 10
+NO_GUARDS = "guarded writes need a release later than 0.3.0 (FEATURE_GUARDS) on the master"
 
 
 class Handle:
@@ -42,15 +45,19 @@ class Handle:
 class Call:
     """With `waits`, an Acquire alternates with AwaitLock until the lock is granted."""
 
-    def __init__(self, handle: Optional[Handle], kind: str, body: Any, waits: bool = False) -> None:
+    def __init__(self, handle: Optional[Handle], kind: str, body: Any, waits: bool = False,
+                 sequencer: str = "", stands_by: bool = False) -> None:
         self.handle = handle
         self.kind = kind  # the field of pb.Call
         self.body = body
         self.waits = waits
+        self.sequencer = sequencer
+        self.stands_by = stands_by
         self.number = 0
         self.times_sent = 0
         self.is_abandoned = False
         self.reply: Any = None
+        self.error: Optional[CallError] = None  # It takes the place of a reply.
         self.done = Signal()
 
 
@@ -107,7 +114,7 @@ class Calls:
         for batch in batches:
             self._reopens.add(self._assign_number(Call(None, "reopen", pb.Reopen(handles=batch))))
 
-    def due(self, epoch: int) -> Iterator[Any]:
+    def due(self, epoch: int, has_guards: bool) -> Iterator[Any]:
         """Yields the messages that may be sent now."""
         while self._queue and len(self._sizes) < self._calls_max and self._bytes < BYTES_IN_FLIGHT_MAX:
             if self._reopens:
@@ -116,9 +123,21 @@ class Calls:
         for number in sorted(self._unsent & self._reopens if self._reopens else self._unsent):
             self._unsent.remove(number)
             call = self._numbered[number]
+            if call.sequencer and not has_guards:
+                self._refuse_guard(self._take(number))
+                continue
             call.times_sent += 1
             answered_below = min(number, next(iter(self._sizes), number))
-            yield pb.Call(number=number, epoch=epoch, answered_below=answered_below, **{call.kind: call.body})
+            yield pb.Call(number=number, epoch=epoch, answered_below=answered_below, sequencer=call.sequencer,
+                          **{call.kind: call.body})
+
+    def _refuse_guard(self, call: Call) -> None:
+        call.error = Unsupported(NO_GUARDS)
+        if call.times_sent:
+            call.error = CallError(Code.CODE_UNKNOWN, f"the outcome is unknown after a failover: {NO_GUARDS}")
+            if call.handle and call.kind == "open":
+                call.handle.may_be_open = True
+        self._complete(call)
 
     def repeat(self, number: int) -> None:
         if number in self._numbered:
@@ -154,7 +173,8 @@ class Calls:
     @staticmethod
     def _prepare_next_step(call: Call, code: int) -> bool:
         if call.kind == "acquire" and call.waits and code in (pb.LOCK_HELD, pb.LOCK_DELAYED):
-            call.kind, call.body = "await_lock", pb.AwaitLock(handle=call.body.handle, shared=call.body.shared)
+            call.kind = "await_lock"
+            call.body = pb.AwaitLock(handle=call.body.handle, shared=call.body.shared, stands_by=call.stands_by)
         elif call.kind == "await_lock" and code in (pb.OK, pb.CANCELLED):
             call.kind, call.body = "acquire", pb.Acquire(handle=call.body.handle, shared=call.body.shared)
         elif code != pb.REFUSED_BEFORE:  # That call was not applied, and a new number gets a definite answer.

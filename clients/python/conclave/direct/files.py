@@ -4,9 +4,10 @@ from typing import Awaitable, Callable, List, Optional, TypeVar
 
 from ..backend import Creation, File, Opening
 from ..errors import CallError, Code, SessionExpired
-from ..paths import NEW_DIRECTORY, PATH_BYTES_MAX, open_with_parents, split_cell
-from ..sequencer import exclusive_sequencer
+from ..paths import NEW_DIRECTORY, open_with_parents, split_cell
+from ..sequencer import SEQUENCER_LENGTH_MAX, exclusive_sequencer, is_exclusive_on
 from ..v1 import chubby_pb2 as pb
+from ..waiting import wait
 from .calls import Call
 from .cell import Cell, DirectNode, ask
 
@@ -37,13 +38,15 @@ async def read(cell: Cell, name: str, until_s: Optional[float]) -> File:
     return await using(cell, name, READ, until_s, lambda node: node.read(until_s))
 
 
-async def write(cell: Cell, name: str, contents: bytes, generation: Optional[int], until_s: Optional[float]) -> int:
+async def write(cell: Cell, name: str, contents: bytes, generation: Optional[int], sequencer: str,
+                until_s: Optional[float]) -> int:
     creates = generation == 0
     while True:
         try:
             if not creates:
-                return await using(cell, name, WRITE, until_s, lambda node: node.write(contents, generation, until_s))
-            opening = Opening(write=True, creation=Creation.MUST, contents=contents)
+                return await using(cell, name, WRITE, until_s,
+                                   lambda node: node.write(contents, generation, until_s, sequencer))
+            opening = Opening(write=True, creation=Creation.MUST, contents=contents, sequencer=sequencer)
             node = await open_with_parents(cell, name, opening, until_s)
             node.close()
             return node.first_generation
@@ -58,8 +61,24 @@ async def write(cell: Cell, name: str, contents: bytes, generation: Optional[int
             creates = not creates
 
 
-async def delete(cell: Cell, name: str, until_s: Optional[float]) -> None:
-    await using(cell, name, WRITE, until_s, lambda node: node.delete(until_s))
+async def delete(cell: Cell, name: str, sequencer: str, force: bool, until_s: Optional[float]) -> None:
+    """Takes the lock first, because deleting a locked file would admit a second holder."""
+    async def remove(node: DirectNode) -> None:
+        try:
+            if not force and not is_exclusive_on(sequencer, split_cell(name)[1]):
+                await node.acquire(shared=False, waits=False, until_s=until_s)
+        except CallError as error:
+            if error.code in (Code.LOCK_HELD, Code.LOCK_DELAYED):
+                raise CallError(Code.LOCK_HELD, f"{name}: the file is locked; force=True deletes it anyway") from None
+            if error.code not in (Code.BAD_ARGUMENT, Code.TOO_LARGE):  # A cell that is full still deletes.
+                raise
+        try:
+            await node.delete(until_s, sequencer)
+        except CallError:
+            await wait(until_s, node.close())  # The next call must find the lock free.
+            raise
+
+    await using(cell, name, WRITE, until_s, remove)
 
 
 async def mkdir(cell: Cell, name: str, until_s: Optional[float]) -> None:
@@ -70,12 +89,11 @@ async def mkdir(cell: Cell, name: str, until_s: Optional[float]) -> None:
 
 
 async def children(cell: Cell, name: str, until_s: Optional[float]) -> List[str]:
-    reply = await using(cell, name, READ, until_s, lambda node: node.ask("read_directory", pb.ReadDirectory(), until_s))
-    return [entry.name for entry in reply.directory.entries]
+    return [entry.name for entry in await using(cell, name, READ, until_s, lambda node: node.entries(until_s))]
 
 
 async def check_sequencer(cell: Cell, sequencer: str, until_s: Optional[float]) -> bool:
-    if len(sequencer) > 2 * PATH_BYTES_MAX:
+    if len(sequencer) > SEQUENCER_LENGTH_MAX:
         return False
     while True:
         driver = await cell.session(until_s)
@@ -84,18 +102,19 @@ async def check_sequencer(cell: Cell, sequencer: str, until_s: Optional[float]) 
             return bool((await ask(driver, "check_sequencer", call, until_s)).sequencer.valid)
 
 
-async def leader(cell: Cell, name: str, until_s: Optional[float]) -> Optional[str]:
+async def read_leader(cell: Cell, name: str, node: DirectNode, until_s: Optional[float]) -> Optional[str]:
     """A crashed leader leaves its identity behind, which counts only while the lock that covered its write is held."""
-    async def look(node: DirectNode) -> Optional[str]:
-        file = (await node.ask("get_contents", pb.GetContents(), until_s)).contents
-        stat = file.stat
-        if not file.contents or stat.instance < stat.content_generation < stat.lock_generation:
-            return None
-        is_held = await check_sequencer(cell, exclusive_sequencer(split_cell(name)[1], stat.lock_generation), until_s)
-        return file.contents.decode(errors="replace") if is_held else None
+    file = (await node.ask("get_contents", pb.GetContents(), until_s)).contents
+    stat = file.stat
+    if not file.contents or stat.instance < stat.content_generation < stat.lock_generation:
+        return None
+    is_held = await check_sequencer(cell, exclusive_sequencer(split_cell(name)[1], stat.lock_generation), until_s)
+    return file.contents.decode(errors="replace") if is_held else None
 
+
+async def leader(cell: Cell, name: str, until_s: Optional[float]) -> Optional[str]:
     try:
-        return await using(cell, name, READ, until_s, look)
+        return await using(cell, name, READ, until_s, lambda node: read_leader(cell, name, node, until_s))
     except CallError as error:
         if error.code != Code.NO_NODE:
             raise

@@ -5,7 +5,8 @@ from typing import Any, List, NamedTuple, Optional, Sequence, Tuple, Union
 
 DEFAULT_PORT = 2190
 LEARNED_MAX = 64
-PAUSE_MIN_S, PAUSE_MAX_S = 0.04, 0.32
+PAUSE_MIN_S, PAUSE_OF_HOLDER_MAX_S, PAUSE_MAX_S = 0.04, 0.32, 1.0
+BALANCER_ROUNDS = 3  # A balancer that has timed out may choose another replica next time.
 CONFIGURED_ONLY_ROUNDS = 30  # Their pauses outlast an election.
 ADDRESS = re.compile(r"(?:\[([\w:.%]+)\]|([\w.-]+))(?::([0-9]{1,5}))?")
 
@@ -20,9 +21,10 @@ class Address(NamedTuple):
 
 def parse_servers(servers: Union[str, Sequence[str]]) -> List[Address]:
     addresses = []
-    for text in (servers if isinstance(servers, str) else ",".join(servers)).split(","):
-        parts = ADDRESS.fullmatch(text.strip())
-        if not parts or not 0 < int(parts[3] or DEFAULT_PORT) < 65536:
+    items = (servers if isinstance(servers, str) else ",".join(servers)).split(",")
+    for text in [item.strip() for item in items if item.strip()] or [""]:
+        parts = ADDRESS.fullmatch(text)
+        if not parts or text.isdigit() or not 0 < int(parts[3] or DEFAULT_PORT) < 65536:
             raise ValueError(f"invalid server address {text!r}: expected HOST, HOST:PORT or [IPV6]:PORT of one cell")
         addresses.append(Address(parts[1] or parts[2], int(parts[3] or DEFAULT_PORT)))
     return addresses
@@ -46,9 +48,32 @@ class Locator:
         # Behind NAT or a load balancer, learned addresses only time out. They are then avoided for some rounds.
         self._reaches_members = False
         self._configured_only = 0
+        self._detour_round = 0  # the unanswered round in which a learned address last timed out
+        self._has_tried_direct = False  # or has had a lease, which leaves no time for that
+
+    @property
+    def may_be_behind_balancer(self) -> bool:
+        """The members have other addresses than the configured ones, and none of those has ever answered."""
+        has_others = any(address not in self._configured for address in self._learned)
+        return has_others and not self._reaches_members and not self._is_relayed
+
+    @property
+    def is_at_configured(self) -> bool:
+        return self._last in self._configured
+
+    @property
+    def wants_forwarding(self) -> bool:
+        """A new client first tries the master's own address, which is faster."""
+        return self.may_be_behind_balancer and self.is_at_configured and self._has_tried_direct
+
+    def reconfigure(self, addresses: Sequence[Address]) -> None:
+        """The configured addresses have turned out to be ports of another protocol."""
+        self._configured, self._round = self._rng.sample(list(addresses), len(addresses)), []
+        self._last = self._configured[0]
 
     def next(self, holds_lock: bool) -> Tuple[Address, float]:
         """Returns an address and the pause before trying it. Only the holder of a lock may bypass a proxy."""
+        self._has_tried_direct |= not self.is_at_configured
         self._follows_hint = self._hint is not None
         if self._hint:
             self._last, self._hint = self._hint, None
@@ -60,10 +85,11 @@ class Locator:
 
     def _begin_round(self, holds_lock: bool) -> float:
         addresses = self._configured
-        pause_s = min(PAUSE_MIN_S * self._rounds, PAUSE_MAX_S)
-        if self._configured_only > 0 and self._unanswered_rounds <= 2:
+        pause_s = min(PAUSE_MIN_S * self._rounds, PAUSE_OF_HOLDER_MAX_S if holds_lock else PAUSE_MAX_S)
+        if self._configured_only > 0 and self._unanswered_rounds - self._detour_round < BALANCER_ROUNDS:
             self._configured_only -= 1
-            pause_s = min(pause_s, PAUSE_MIN_S)
+            if self._rounds <= CONFIGURED_ONLY_ROUNDS:
+                pause_s = min(pause_s, PAUSE_MIN_S)
         elif holds_lock or not self._is_relayed:
             addresses = addresses + self._learned
         self._round = sorted(dict.fromkeys(addresses), key=lambda address: address == self._silent)
@@ -95,18 +121,20 @@ class Locator:
             self._add(members)
 
     def succeeded(self) -> None:
-        self._round, self._rounds = [], 0
+        self._round, self._rounds, self._has_tried_direct = [], 0, True
         self._note_answer()
         if self._configured_only:
             self._configured_only = CONFIGURED_ONLY_ROUNDS
 
     def timed_out(self) -> None:
         self._silent = self._last
-        if self._last not in self._configured and not self._reaches_members and self._unanswered_rounds <= 1:
+        if not self.is_at_configured and not self._reaches_members:
             self._round, self._configured_only = [], CONFIGURED_ONLY_ROUNDS
+            self._detour_round = self._unanswered_rounds
+            self._learned.sort(key=lambda address: address == self._last)  # The next detour tries another one.
 
     def _note_answer(self) -> None:
-        self._unanswered_rounds = 0
+        self._unanswered_rounds = self._detour_round = 0
         if self._silent == self._last:
             self._silent = None
         if self._last not in self._configured:

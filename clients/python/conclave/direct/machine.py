@@ -6,8 +6,9 @@ Invariants:
       the lock until its holder has left it, or until the session expires.
   M3  Calls are sent and replies are accepted only before `safe_until_s`.
 """
+import enum
 import math
-from typing import Any, Dict, NamedTuple, Optional
+from typing import Any, Dict, NamedTuple, Optional, Sequence
 
 from google.protobuf.message import DecodeError  # type: ignore[import]
 
@@ -21,9 +22,18 @@ from .locator import Address, Locator
 FRAME_BYTES_MAX = 64 << 20
 GRACE_S = 45.0
 HELLO_S, HELLO_MIN_S, HELLO_MAX_S = 2.0, 0.1, 8.0
+DOUBTFUL_CONNECT_S = 0.5  # If this is too short for a member's own address, the client is only forwarded.
+BRIEF_ATTEMPTS = 4  # Later ones grow longer.
 RETRY_S = 0.05
 END_S = 2.0
 FAILURES_MAX = 7
+
+
+class ConnectionState(enum.Enum):
+    CONNECTED = "connected"
+    RECONNECTING = "reconnecting"  # The lease still runs, so locks are held.
+    JEOPARDY = "jeopardy"  # The lease has run out and locks are lost, but the session may still be resumed.
+    DISCONNECTED = "disconnected"  # There is no session.
 
 
 class Attempt(NamedTuple):
@@ -31,6 +41,8 @@ class Attempt(NamedTuple):
 
     address: Address
     start_s: float
+    connect_s: float  # the timeout for accepting the connection
+    has_failed: bool  # The last attempt at this address has failed.
 
 
 class Machine:
@@ -43,17 +55,20 @@ class Machine:
         self.lease_s = 0.0
         self.safe_until_s = -math.inf
         self.is_welcomed = False
+        self.has_guards = False
         self.error: Optional[CallError] = None
         self.opened = Signal()
         self.over = Signal()  # `error` is set, and callers must leave.
         self.stopped = Signal()  # Nothing remains to be sent.
-        self._hello = pb.Hello(protocol=1, no_cache=True, learns_members=True)
+        self._hello = pb.Hello(protocol=1, no_cache=True, learns_members=True, stays=True)
         self._hello.MergeFrom(hello)
         self._locator = locator
         self._now_s = now_s
         self._input = bytearray()
         self._failures: Dict[Address, str] = {}
         self._timeouts = 0
+        self._began_s = now_s  # of the handshake
+        self._handshake_s = 0.0
         self._epoch = 0
         self._acknowledged = 0
         self._keep_alives = 0
@@ -72,6 +87,13 @@ class Machine:
         """The time at which `advance` has something to do."""
         times = (self.attempt.start_s, self._overdue_s, self.safe_until_s, self._retry_s, self._end_s, self._stop_s)
         return min(time for time in times if time > self._now_s)
+
+    def state(self, now_s: float) -> ConnectionState:
+        if self.error or not self.opened.is_set:
+            return ConnectionState.DISCONNECTED
+        if now_s >= self.safe_until_s:
+            return ConnectionState.JEOPARDY
+        return ConnectionState.CONNECTED if self.is_welcomed else ConnectionState.RECONNECTING
 
     def notice_s(self) -> float:
         """Returns the time that the current holders expect to have for stopping."""
@@ -99,7 +121,7 @@ class Machine:
             call.done.listen(lambda: self.stop(SessionExpired("the client was closed")))
             self.calls.submit(call)
         if self.is_welcomed and self.is_safe and self._now_s >= self._retry_s:
-            for message in self.calls.due(self._epoch):
+            for message in self.calls.due(self._epoch, self.has_guards):
                 self._send(call=message)
 
     def end(self) -> None:
@@ -133,9 +155,20 @@ class Machine:
 
     # ---- the connection
 
-    def connected(self) -> None:
-        self._hello.cell_uid = self._locator.cell_uid
+    @property
+    def knows_cell(self) -> bool:
+        return bool(self._hello.session or self._locator.cell_uid)
+
+    def connected(self, credentials: Sequence[Any] = ()) -> None:
+        self._hello.ClearField("credentials")
+        self._hello.MergeFrom(pb.Hello(credentials=credentials))
+        self._hello.cell_uid, self._hello.forward = self._locator.cell_uid, self._locator.wants_forwarding
         self._send(hello=self._hello)
+
+    def reconfigure(self, addresses: Sequence[Address]) -> None:
+        self._locator.reconfigure(addresses)
+        self._failures.clear()
+        self._dial()
 
     def disconnected(self, reason: str, timed_out: bool = False) -> None:
         if self.stopped.is_set:
@@ -152,12 +185,22 @@ class Machine:
         self.output.clear()
         self._input.clear()
         address, pause_s = self._locator.next(bool(self.calls.holders))
-        self.attempt = Attempt(address, self._now_s + pause_s)
-        if self.lease_s:  # A short lease leaves little time for a silent replica, but a slow cell must get enough.
-            patience_s = min(HELLO_S, max(self.lease_s / 6, HELLO_MIN_S)) * 2 ** min(self._timeouts // 4, 7)
-        else:  # Checking a password can take seconds, and each repetition counts as a guess.
-            patience_s = HELLO_MAX_S if self._timeouts else HELLO_S
-        self._overdue_s: float = self.attempt.start_s + min(patience_s, HELLO_MAX_S)
+        is_doubtful = self._locator.may_be_behind_balancer and not self._locator.is_at_configured
+        self._began_s = self._now_s + pause_s
+        self.attempt = Attempt(address, self._began_s, DOUBTFUL_CONNECT_S if is_doubtful else HELLO_S,
+                               address in self._failures)
+        self._overdue_s: float = self._began_s + min(self._patience_s(), HELLO_MAX_S)
+
+    def _patience_s(self) -> float:
+        if not self.lease_s:  # Checking a password can take seconds, and each repetition counts as a guess.
+            return HELLO_MAX_S if self._timeouts else HELLO_S
+        # A short lease leaves little time for a silent replica, but a slow cell must get enough.
+        usual_s = min(HELLO_S, max(self.lease_s / 6, HELLO_MIN_S)) * 2.0 ** min(self._timeouts // 4, 7)
+        if not self._locator.may_be_behind_balancer:
+            return usual_s
+        # A balancer sends connections to a dead replica until its checks notice.
+        brief_s = max(self.lease_s / 60, HELLO_MIN_S, 3 * self._handshake_s)
+        return min(usual_s, brief_s * 1.5 ** min(max(self._timeouts + 1 - BRIEF_ATTEMPTS, 0), 20))
 
     def _send(self, **body: Any) -> None:
         frame = pb.ClientMessage(**body).SerializeToString()
@@ -184,7 +227,9 @@ class Machine:
         kind = message.WhichOneof("body")
         if kind == "elsewhere":
             self._locator.redirected(message.elsewhere)
-            self.disconnected(message.elsewhere.reason)
+            is_unheeded = self._hello.forward and message.elsewhere.master_host
+            hint = " (forwarding to the master needs a release later than 0.3.0)" if is_unheeded else ""
+            self.disconnected(message.elsewhere.reason + hint)
         elif kind == "session_over":
             self._on_session_over(message.session_over)
         elif kind is not None and (kind == "welcome") == self.is_welcomed:
@@ -197,6 +242,10 @@ class Machine:
             self._on_reply(message.reply)
         elif kind == "members":
             self._locator.learn(message.members)
+        elif kind == "again":  # A proxy has lost the master, and answers when it has found the next one.
+            self.is_welcomed, self._began_s = False, self._now_s
+            self._overdue_s = self._now_s + max(self.lease_s, HELLO_S)
+            self._send(hello=self._hello)
 
     def _on_session_over(self, over: Any) -> None:
         if not self.is_welcomed and not self._locator.is_of_cell(over.cell_uid):
@@ -217,6 +266,8 @@ class Machine:
             self._stop_s = self._now_s + GRACE_S
         self._locator.learn(welcome.members)
         self.is_welcomed, self.cell, self.lease_s = True, welcome.cell, welcome.lease_ms / 1000
+        self.has_guards = bool(welcome.features & pb.FEATURE_GUARDS)
+        self._handshake_s = self._now_s - self._began_s
         self.calls.reconnected(welcome.calls_max)
         if welcome.epoch != self._epoch:
             self._epoch, self._acknowledged = welcome.epoch, 0
