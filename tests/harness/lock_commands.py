@@ -1,10 +1,12 @@
 """Runs the commands of the lock service against a cell."""
+import json
 import os
 import re
 import subprocess
 
 from harness.cases import expect
-from harness.program import Program
+from harness.cell import wait_for
+from harness.program import DEADLINE_S, Program
 from harness.timing import STALL_S
 
 LEASE_S = STALL_S
@@ -36,3 +38,13 @@ class Commands:
 
     def start(self, *arguments):
         return Program([self.cell.binary, *arguments], self.environment)
+
+    def start_detached(self, *arguments, prefix=()):
+        """Starts a command without a terminal, as cron and systemd do."""
+        return Program(["setsid", *prefix, self.cell.binary, *arguments], self.environment)
+
+    def wait_for_waiters(self, path, count):
+        def waiters():
+            locks = json.loads(self.run("locks", "--json")[1])["locks"]
+            return sum(len(lock["waiters"]) for lock in locks if lock["path"] == path)
+        wait_for(lambda: waiters() == count, DEADLINE_S, f"{count} waiters for {path}")

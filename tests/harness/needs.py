@@ -47,6 +47,8 @@ NEEDS = {
     "swarm": "userns SWARM ip aria2c transmission-cli",
     "manners": f"{GATEWAY} zsh fish mandoc",
     "consistency": f"root {GATEWAY} {DRIVERS} ip nft /usr/lib/*/faketime",
+    "lock_network": f"root ip nft haproxy {DRIVERS}",
+    "lock_standby": f"{GATEWAY} {DRIVERS}",
     "two_sites": f"root {GATEWAY} ip nft",
     **dict.fromkeys(("page", "faults", "live"), "chromedriver"),
     "site": "chromedriver mkdocs",

@@ -140,7 +140,7 @@ def lost(cell, c):
     with c.start("lock", "/lost", "--", "sh", "-c", TRAP) as holder:
         holder.until("in")
         c.good("rm", "/lost")
-        holder.until("told")
+        expect(holder.line() is None, "the command was not killed at once, although its lock is free")
         expect(holder.code() == 124 and "lock is lost" in holder.error_text(), f"a lost lock: {holder.code()} {holder.errors}")
     with c.start("lock", "/lost", "--kill-after", "3000", "--", "sh", "-c", DEAF) as holder:
         holder.until("in")
@@ -154,7 +154,7 @@ def lost(cell, c):
         with c.start("lock", "/lost", "--", "echo", "mine now") as waiter:
             expect(waiter.line() == "mine now" and waiter.code() == 0, "the lock of a sleeper")
         sleeper.process.send_signal(signal.SIGCONT)
-        sleeper.until("told")
+        expect(sleeper.line() is None, "the command ran after its successor")
         expect(sleeper.code() == 124 and "expired" in sleeper.error_text(), f"the sleeper: {sleeper.code()} {sleeper.errors}")
     # It does not outlive who holds the lock for it.
     with c.start("lock", "/lost", "--", "sh", "-c", "echo $$; cat") as holder:

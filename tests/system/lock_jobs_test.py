@@ -2,7 +2,6 @@
 """Tests what happens to the processes of a job under `conclave lock` and `conclave elect`."""
 import contextlib
 import functools
-import json
 import os
 import pathlib
 import pty
@@ -12,10 +11,11 @@ import signal
 import subprocess
 import sys
 
-from harness.cases import expect, options, run_cases
+from harness.cases import Skipped, expect, options, run_cases
 from harness.cell import Cell, free_ports, wait_for
 from harness.lock_commands import Commands
-from harness.program import DEADLINE_S, Program
+from harness.needs import lack
+from harness.program import DEADLINE_S
 from harness.timing import STALL_S
 
 SHORT = ("--ttl", f"{STALL_S}s")  # The cell's default lease outlasts every deadline of this test.
@@ -23,6 +23,8 @@ SHORT = ("--ttl", f"{STALL_S}s")  # The cell's default lease outlasts every dead
 WORKER = """trap 'echo stopping; read line; exit' TERM; echo $$; while :; do sleep 0.1; done"""
 # The script runs the worker in another session, and dies of SIGTERM at once.
 SCRIPT = ("--", "sh", "-c", 'setsid sh -c "$0"; echo done', WORKER)
+
+start = Commands.start_detached
 
 
 def stat(pid):
@@ -35,18 +37,6 @@ def stat(pid):
 
 def wait_state(pid, *states):
     wait_for(lambda: stat(pid)[0] in states, DEADLINE_S, lambda: f"process {pid} is in state {stat(pid)[0]}")
-
-
-def start(c, *arguments, prefix=()):
-    """Starts a command without a terminal, as cron and systemd do."""
-    return Program(["setsid", *prefix, c.cell.binary, *arguments], c.environment)
-
-
-def wait_for_waiters(c, path, count):
-    def waiters():
-        return sum(len(lock["waiters"]) for lock in json.loads(c.good("locks", "--json"))["locks"]
-                   if lock["path"] == path)
-    wait_for(lambda: waiters() == count, DEADLINE_S, f"{count} waiters for {path}")
 
 
 def killed(c):
@@ -89,6 +79,62 @@ def daemon(c):
     c.good("lock", "/daemon", "--try", "--", "true")
     wait_state(pid, "S")
     os.kill(pid, signal.SIGKILL)
+
+
+def failed_script(c):
+    """The workers of a script that fails are no daemons. They get SIGTERM, and keep the lock until they have ended."""
+    # A shell gives /dev/null to its background commands, unless they name another input.
+    with start(c, "lock", "/failed", "--", "sh", "-c", 'exec 3<&0; setsid sh -c "$0" <&3 & read line; exit 3',
+               WORKER) as holder:
+        worker = int(holder.line())
+        holder.say("")
+        wait_for(lambda: holder.process.poll() or not holder.lines.empty(), DEADLINE_S, "the script fails")
+        if holder.process.poll():
+            os.kill(worker, signal.SIGKILL)
+        c.refused(123, "held", "lock", "/failed", "--try", "--", "true")
+        holder.until("stopping")
+        holder.say("")
+        expect(holder.code() == 3 and not stat(worker)[0], holder.error_text)
+    # A process that only writes the script's last output may finish.
+    code, out, _ = c.run("lock", "/failed", "--", "bash", "-c", "exec > >(cat); echo why; exit 3")
+    expect((code, out) == (3, "why\n"), f"{code}: {out}")
+
+
+def lost_while_paused(c):
+    """A job whose lock has a new holder is killed without being resumed, unless --kill-after asks for that."""
+    with start(c, "lock", "/lost-1", *SHORT, *SCRIPT) as default, \
+            start(c, "lock", "/lost-2", *SHORT, "--kill-after", "5m", *SCRIPT) as fenced:
+        for holder in default, fenced:
+            holder.line()
+            holder.process.send_signal(signal.SIGSTOP)
+        c.good("lock", "/lost-1", "/lost-2", "--", "true")
+        for holder in default, fenced:
+            holder.process.send_signal(signal.SIGCONT)
+        fenced.until("stopping")
+        fenced.say("")
+        expect((line := default.line()) is None, f"the job was resumed, and printed {line}")
+        expect(default.code() == fenced.code() == 124, f"{default.errors} {fenced.errors}")
+
+
+def hidden_process(c):
+    """With hidepid, /proc does not list a process that has a file capability or is otherwise not dumpable."""
+    if missing := lack("root"):
+        raise Skipped(missing)
+    hidden = "import ctypes, time; ctypes.CDLL(None).prctl(4, 0); print('in', flush=True); time.sleep(600)"
+    # hidepid exempts the group root and CAP_SYS_PTRACE. `cat` keeps the namespace alive after the wrapper has ended.
+    init = """mount -t proc -o hidepid=2 proc /proc &&
+              setpriv --regid 65534 --clear-groups --bounding-set -sys_ptrace --inh-caps -all "$@"; cat"""
+    with start(c, "lock", "/hidden", "--", "sh", "-c", 'setsid "$@"; :', "-", sys.executable, "-c", hidden,
+               prefix=["unshare", "--mount", "--pid", "--kill-child", "sh", "-c", init, "-"]) as holder:
+        holder.until("in")
+        family = [holder.process.pid]
+        while children := [int(pid) for pid in os.listdir("/proc") if pid.isdigit() and stat(pid)[1] == family[-1]]:
+            family += children
+        _, _, wrapper, *_, worker = family
+        os.kill(wrapper, signal.SIGSTOP)
+        wait_state(worker, "T")
+        os.kill(wrapper, signal.SIGKILL)
+        wait_state(worker, "")
 
 
 def suspended(c):
@@ -168,7 +214,7 @@ def long_outage(c):
         stack.enter_context(start(c, "lock", "-p", "/outage/a", *SHORT, "--", "sh", "-c", "echo in; cat")).until("in")
         standbys = [stack.enter_context(start(c, "lock", *flags, "/outage/a", *SHORT, "--", "echo", "in"))
                     for flags in ([], ["-p"])]
-        wait_for_waiters(c, "/outage/a", 2)
+        c.wait_for_waiters("/outage/a", 2)
         c.cell.kill()
         try:
             wait_for(lambda: all(one.process.poll() or "a new session" in "".join(one.errors) for one in standbys),
@@ -190,7 +236,7 @@ def dead_waiters(c):
         waiters = []
         for name in "bcd":
             waiters.append(stack.enter_context(candidate(name)))
-            wait_for_waiters(c, "/dead", len(waiters))
+            c.wait_for_waiters("/dead", len(waiters))
         with start(c, "elect", "/dead", "--follow") as observer:
             observer.until("a")
         waiters[1].until_error("a is primary")
@@ -198,7 +244,7 @@ def dead_waiters(c):
         for waiter in waiters[0], waiters[2]:
             waiter.process.kill()
             waiter.code()
-        wait_for_waiters(c, "/dead", 3)
+        c.wait_for_waiters("/dead", 3)
         first.finish()
         waiters[1].until("in")
 
@@ -215,7 +261,7 @@ def follow(c):
             observer.until("first")
             events.until("watching")
             with candidate("second"):
-                wait_for_waiters(c, "/follow", 1)
+                c.wait_for_waiters("/follow", 1)
                 c.good("rm", "/follow")
                 expect(first.code() == 124, first.error_text)
                 observer.until("second")
@@ -251,7 +297,9 @@ def once_per(c):
         machines = [stack.enter_context(start(c, *hourly)) for _ in range(5)]
         codes = sorted(machine.code() for machine in machines)
     expect(codes == [0, 0, 0, 0, 7], f"exit codes {codes}")
-    c.refused(0, "skipped", *hourly)
+    expect(c.run(*hourly) == (0, "", ""), "a skipped run is not silent, so cron would send mail")
+    with interactive_shell(c) as typed:
+        typed("$C lock /hourly --once-per 1h -- false\n", "skipped.*@0@")
     version, began_ms = c.good("cat", "/hourly").split()
     c.good("put", "/hourly", f"{version} {int(began_ms) - 3_600_000}")
     expect(c.run(*hourly)[0] == 7, "the job does not run in the next period")
@@ -325,8 +373,9 @@ def terminal_without_shell(c):
 
 
 CASES = {case.__name__: case for case in (
-    killed, terminated, kill_after, daemon, suspended, forking, self_stopping_parent, nested, jeopardy, dead_waiters,
-    follow, fencing, evict, once_per, refused_address, terminal, terminal_without_shell, long_outage)}
+    killed, terminated, kill_after, daemon, failed_script, lost_while_paused, hidden_process, suspended, forking,
+    self_stopping_parent, nested, jeopardy, dead_waiters, follow, fencing, evict, once_per, refused_address, terminal,
+    terminal_without_shell, long_outage)}
 
 
 def main():

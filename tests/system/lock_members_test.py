@@ -131,7 +131,7 @@ def releases():
                         cell.start(number)
                         cell.wait_serving()
                     time.sleep(1.5 * LEASE_S)
-                    commands.refused(0, "skipped", "lock", "/hourly", "--once-per", "1h", "--", "false")
+                    commands.good("lock", "/hourly", "--once-per", "1h", "--", "false")
                     expect_reachable(cell, current, "/new")
                     commands.good("sequencer", "check", released.sequencer)
                     commands.good("evict", "/old")
