@@ -30,10 +30,12 @@ def driver_command(kind):
 class Driver(Program):
     """The first answer says whether it has connected."""
 
-    def __init__(self, kind, servers, ttl_s=0, security=(), prefix=()):
-        super().__init__(child([*prefix, *driver_command(kind), servers, int(ttl_s * 1000), *security]), os.environ)
+    def __init__(self, kind, servers, ttl_s=0, security=(), prefix=(), variables=None, command=None):
+        arguments = [*prefix, *(command or driver_command(kind)), servers, int(ttl_s * 1000), *security]
+        super().__init__(child(arguments), os.environ | (variables or {}))
         self.kind = kind
         self.asked = "connect"
+        self.was_killed = False
 
     def send(self, *words):
         self.asked = " ".join(map(str, words))
@@ -48,7 +50,7 @@ class Driver(Program):
 
     def result(self, wanted="ok"):
         status, words = self.receive()
-        while status == "timeout" != wanted and self.asked.startswith("try "):  # Python allows only 2 s for it.
+        while status == "timeout" != wanted and self.asked.startswith(("try ", "trypermit ")):  # Python allows only 2 s for it.
             self.send(self.asked)
             status, words = self.receive()
         expect(status == wanted, lambda: f"{self.kind}: {self.asked[:99]}: not {wanted} but {status} {' '.join(words)}")
@@ -60,12 +62,16 @@ class Driver(Program):
         expect(gives is None or result == str(gives).split(), f"{self.kind}: {self.asked}: {result}, not {gives}")
         return result
 
+    def crash(self):
+        self.was_killed = True
+        self.process.kill()
+
     def __exit__(self, kind=None, *_):
         """Lets the C++ client end its session, which would otherwise delay writes to the files in its cache."""
         try:
             if kind is None and self.kind == "cpp":
                 self.finish()
                 self.code()
-            expect(not self.process.poll(), self.error_text)  # The race detector ends the process.
+            expect(self.was_killed or not self.process.poll(), self.error_text)  # The race detector ends the process.
         finally:
             super().__exit__()

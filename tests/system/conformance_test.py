@@ -4,96 +4,26 @@
     conformance_test.py [--only NAME]
 
 The Go client runs under the race detector. A case that names an issue of kazoo, Curator or etcd replays its scenario.
+The folder conformance/ has more cases.
 """
 import concurrent.futures
-import contextlib
 import functools
-import itertools
-import json
 import signal
 import socket
 import sys
 import threading
 import time
 
+from conformance import connections, library, releases
+from conformance.stage import CASES, SHORT_S, case, eventually, play, start_the_rest
 from harness.cases import expect, options, run_cases
 from harness.cell import HOST, Cell, wait_for
-from harness.drivers import DIRECT, KINDS, Driver, driver_command
+from harness.drivers import DIRECT, KINDS, driver_command
 from harness.lock_cell import LockCell
 from harness.lock_commands import SHORT_LEASES, Commands
-from harness.lock_relay import LockRelay
 from harness.proxy_process import TRUSTED, Proxy
-from harness.released import RECENT, unpack
-from harness.timing import STALL_S, expect_within, hang_guard, is_latency_run
-
-SHORT_S = STALL_S  # This lease is meant to expire.
-LONG_S = 0 if is_latency_run() else 60  # This one is not. A latency run uses the cell's default.
-CASES = {}
-NUMBERS = itertools.count()
-
-
-class Stage(contextlib.ExitStack):
-    """What one kind of client has for one case. All kinds play the case at the same time, each on a thread."""
-
-    def __init__(self, cell, kind, barrier, steps):
-        super().__init__()
-        self.cell, self.kind, self.path = cell, kind, f"/{kind}-{next(NUMBERS)}"
-        self.commands = Commands(cell)
-        self._barrier, self._steps = barrier, steps
-
-    def client(self, servers="", ttl_s=LONG_S, kind="", security=(), fails="ok"):
-        driver = self.enter_context(Driver(kind or self.kind, servers or self.cell.chubby_hosts(), ttl_s, security))
-        driver.result(fails)
-        return driver
-
-    def rival(self):
-        """Returns a client in another language."""
-        return self.client(kind="threads" if self.kind == "go" else "go")
-
-    def relayed(self, ttl_s=LONG_S, **options):
-        relay = self.enter_context(LockRelay(self.cell, **options))
-        return self.client(relay.address, ttl_s), relay
-
-    def once(self, step):
-        """Does something to the cell when all kinds have come this far."""
-        if self._barrier.wait() == 0:
-            self._steps.submit(step).result()
-        self._barrier.wait()
-
-    def await_line(self, holders, waiters):
-        def line():
-            locks = json.loads(self.commands.run("locks", "--json")[1])["locks"]
-            return next(((len(it["holders"]), len(it["waiters"])) for it in locks if it["path"] == self.path), (0, 0))
-
-        wait_for(lambda: line() == (holders, waiters), 15, lambda: f"{self.path} has {line()} holders and waiters", 0.1)
-
-
-def play(scene, kinds, cell, steps):
-    barrier = threading.Barrier(len(kinds))
-
-    def act(kind):
-        try:
-            with Stage(cell, kind, barrier, steps) as stage:
-                scene(stage, stage.path)
-        except threading.BrokenBarrierError:
-            pass  # Another kind has failed.
-        except BaseException:
-            barrier.abort()
-            raise
-
-    with concurrent.futures.ThreadPoolExecutor(len(kinds)) as pool:
-        list(pool.map(act, kinds))
-
-
-def case(kinds=KINDS):
-    def add(scene):
-        CASES[scene.__name__] = functools.partial(play, scene, kinds)
-        return scene
-    return add
-
-
-def eventually(client, *words, gives):
-    wait_for(lambda: client(*words)[-1:] == str(gives).split(), 15, f"{client.kind}: {words} gives {gives}", 0.05)
+from harness.released import PREVIOUS, RECENT, unpack
+from harness.timing import expect_within, hang_guard
 
 
 @case()
@@ -370,7 +300,7 @@ def temporary_refusals(stage, path):
     client("elect", path, "me")
     wait_for(lambda: client("term", path) != ["0"], 10, "the first term")
     relay.is_cut = True
-    rival("delete", path)
+    rival("delete", path, "force")
     rival("mkdir", path)
     relay.heal()
     wait_for(lambda: "".join(client.errors).count("retrying in 1") >= 2, 10, client.error_text)
@@ -407,11 +337,6 @@ def rolling_restart(stage, path):
         client("check", *sequencer, gives=1)
     client("unlock", path)
     rival.result()
-
-
-def start_the_rest(cell):
-    cell.start(*(number for number, replica in cell.replicas.items() if not replica.running()))
-    cell.wait_serving()
 
 
 @case()
@@ -496,10 +421,15 @@ def previous_release(current, steps):
             cell.begin()
             for scene in files, fencing, lost_replies, overwritten_creation, paused_holder, recreated_file:
                 play(scene, DIRECT, cell, steps)
+            if release == PREVIOUS:
+                for scene in (library.safe_deletion, library.registration, library.semaphore, library.followed_leader,
+                              releases.missing_guards):
+                    play(scene, DIRECT, cell, steps)
+    releases.released_clients(current, steps, files, fencing, lost_replies, recreated_file, rolling_restart)
 
 
 def main():
-    cases = CASES | {"security": security, "previous_release": previous_release}
+    cases = CASES | connections.OWN_CELLS | {"security": security, "previous_release": previous_release}
     only = options(cases, __doc__).parse_args().only
     driver_command("go")
     # A replica ends with the thread that has started it.

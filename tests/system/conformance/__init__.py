@@ -1,0 +1,1 @@
+"""Cases of conformance_test.py, and the code that plays them."""
