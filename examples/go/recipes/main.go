@@ -1,4 +1,4 @@
-// Recipes runs the Go code of docs/develop/recipes once.
+// Recipes runs the Go code of the manual once.
 package main
 
 import (
@@ -10,6 +10,38 @@ import (
 )
 
 var storage conclave.Verifier
+
+func check(err error) {
+	if err != nil {
+		log.Fatal(err)
+	}
+}
+
+func discover(ctx context.Context, client *conclave.Client) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	// [discovery]
+	registration, err := client.Register(ctx, "/services/web/web-1", []byte("10.0.0.1:8080"))
+	check(err)
+	defer registration.Close()
+	members, err := client.WatchDirectory(ctx, "/services/web")
+	check(err)
+	fmt.Println(members.Latest()) // This prints map[web-1:10.0.0.1:8080].
+	// [end]
+	return nil
+}
+
+func ship(ctx context.Context, client *conclave.Client) error {
+	// [guard]
+	lock, err := client.Lock(ctx, "/locks/order-17", conclave.Ephemeral())
+	if err != nil {
+		return err
+	}
+	defer lock.Unlock()
+	_, err = lock.Guard().Write(ctx, "/orders/17", []byte("shipped")) // ErrLockLost means that nothing was written.
+	// [end]
+	return err
+}
 
 func nightly(ctx context.Context, client *conclave.Client) error {
 	// [lock]
@@ -61,13 +93,10 @@ func configure(ctx context.Context, client *conclave.Client) error {
 func main() {
 	ctx := context.Background()
 	client, err := conclave.Dial(ctx, conclave.Config{})
-	if err != nil {
-		log.Fatal(err)
-	}
+	check(err)
 	defer client.Close()
-	for _, recipe := range []func(context.Context, *conclave.Client) error{nightly, readIndex, configure} {
-		if err := recipe(ctx, client); err != nil {
-			log.Fatal(err)
-		}
+	recipes := []func(context.Context, *conclave.Client) error{discover, ship, nightly, readIndex, configure}
+	for _, recipe := range recipes {
+		check(recipe(ctx, client))
 	}
 }
