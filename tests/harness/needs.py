@@ -39,6 +39,7 @@ NEEDS = {
     "txn_python": f"{DATABASES} {GATEWAY} psycopg2.py pymysql.py",
     "client": DATABASES,
     "outside": f"{DATABASES} {GATEWAY} {DRIVERS} git pip.py",
+    "python_servers": "protoc grpc_python_plugin uwsgi gunicorn.py gevent.py eventlet.py uvicorn.py fastapi.py",
     "conformance": DRIVERS,
     "reference": "SWARM GATEWAY DATABASES",
     "services": "SWARM GATEWAY DATABASES",

@@ -149,6 +149,7 @@ RUNS = {
               Run(RELEASES, 200, only=("releases",), threads=True)],
     "python_habits": [Run(FULL, 200),
                       Run(LATENCY, 60, only=("lost_gateway",))],
+    "python_servers": [Run(ENGINES, 200)],
     "readiness": [Run(FULL, 300),
                   Run(ENGINES, 600, only=("all_faults",)),
                   Run(ENGINES, 600, "--seed 2", only=("all_faults",), engine="raft"),

@@ -44,11 +44,9 @@ class Canceller:
 
     def _on_loss(self) -> None:
         if self._is_armed:
-            self._pending_at_loss = self._pending()
-            if self._pending_at_loss > self._pending_at_entry:  # An earlier cancellation must arrive before ours.
-                self._task.get_loop().call_soon(self._cancel)
-            else:
-                self._cancel()
+            # A cancellation that has not been delivered yet is certainly alive, and ours would replace its message.
+            self._pending_at_loss = self._pending() - getattr(self._task, "_must_cancel", False)
+            self._cancel()
 
     def _cancel(self) -> None:
         if not self._is_armed:
@@ -83,7 +81,7 @@ class Canceller:
         """
         if self._pending() <= self._pending_at_entry:
             return False
-        if self._pending() > (self._pending_at_loss or 0):
+        if self._pending() > (self._pending_at_loss or 0) or sys.version_info >= (3, 13):
             return True
         while error is not None and not isinstance(error, HANDLED):
             if isinstance(error, asyncio.CancelledError) and not any(each is self._message for each in error.args):

@@ -3,17 +3,20 @@
 The coroutines of this package suspend only in `wait`. A runner resumes them, and closes them when its caller is
 interrupted or cancelled. Their clean-up code therefore runs at once, and must not wait.
 """
+import _thread
 import asyncio
 import contextlib
+import inspect
 import os
 import threading
 import types
-from typing import Any, Callable, Coroutine, Dict, Generator, Optional, Sequence, Tuple, TypeVar
+from typing import Any, Callable, Coroutine, Dict, Generator, List, Optional, Sequence, Tuple, TypeVar
 
 from .clock import now_s
 
 T = TypeVar("T")
 Steps = Coroutine[Any, Any, T]
+AFTER_RUN: List[Callable[[], None]] = []  # These are called at the end of each `run`.
 
 
 class Signal:
@@ -84,6 +87,20 @@ def run(steps: Steps[T]) -> T:
         return result
     finally:
         steps.close()
+        for hook in AFTER_RUN:
+            hook()
+
+
+def has_green_threads() -> bool:
+    """gevent and eventlet replace threads with greenlets, which a forked process inherits."""
+    return not inspect.isbuiltin(_thread.start_new_thread)
+
+
+def start_thread(name: str, work: Callable[[], None]) -> None:
+    if has_green_threads():  # An inherited Thread fails when it ends.
+        _thread.start_new_thread(work, ())
+    else:
+        threading.Thread(target=work, name=name, daemon=True).start()
 
 
 def on_this_loop(callback: Callable[[], None]) -> Callable[[], None]:
@@ -124,11 +141,12 @@ def run_in_background(steps: Steps[None]) -> None:
         signal, until_s = steps.send(None)
     except StopIteration:
         return
-    timeout_s = left_s(until_s)
-    if timeout_s is not None:
-        timer = threading.Timer(timeout_s, signal.set)
-        timer.daemon = True
-        signal.listen(timer.cancel)
-        timer.start()
-    process = os.getpid()  # With gevent, a forked process inherits the timer.
+
+    def time_out() -> None:
+        run(wait_for_any([signal], left_s(until_s)))
+        signal.set()
+
+    if until_s is not None:
+        start_thread("conclave_timer", time_out)
+    process = os.getpid()  # A forked process can inherit the timer.
     signal.listen(lambda: run_in_background(steps) if process == os.getpid() else None)

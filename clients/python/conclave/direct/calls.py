@@ -27,6 +27,7 @@ class Handle:
         self.issued: Any = None  # The master's description, for Reopen.
         self.may_be_open = False
         self.is_invalid = False
+        self.is_in_use = True  # The caller clears this before it asks for the handle to be closed.
         self.is_closing = False
         self.calls = 0
         self.lost = Signal()

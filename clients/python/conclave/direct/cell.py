@@ -21,6 +21,7 @@ from ..paths import check_name, split_cell
 from ..retries import warn
 from ..v1 import chubby_pb2 as pb
 from ..waiting import Signal, Steps, deadline_after, run, run_in_background, wait, wait_for_any
+from . import uwsgi
 from .calls import Call, Handle
 from .dialling import Dialler
 from .driver import RUNNING, Driver
@@ -136,6 +137,7 @@ class DirectNode:
 
     def close(self, clear_generation: int = 0) -> Signal:
         calls, handle = self._driver.machine.calls, self._handle
+        handle.is_in_use = False
         if clear_generation:
             clear = Call(handle, "set_contents", pb.SetContents(handle=handle.number, generation=clear_generation))
             self._driver.post(lambda: calls.submit(clear))
@@ -150,6 +152,7 @@ class Cell:
                  user: str, password: Password, users: Sequence[str], timeout_s: float) -> None:
         if timeout_s is None or not timeout_s > 0:
             raise ValueError(f"timeout_s must be positive, not {timeout_s}")
+        uwsgi.adapt()
         self._closed = Signal()
         self._process = os.getpid()
         self._timeout_s = timeout_s
@@ -184,6 +187,7 @@ class Cell:
         return deadline_after(self._timeout_s if timeout_s is None else timeout_s)
 
     def spawn(self, steps: Steps[None]) -> None:
+        uwsgi.check_background_work()
         run_in_background(steps)
 
     def begin_session(self) -> Driver:
@@ -226,6 +230,7 @@ class Cell:
                           creation=int(opening.creation), directory=opening.directory, contents=opening.contents,
                           ephemeral=opening.ephemeral, lock_delay_ms=round(opening.lock_delay_s * 1000))
         if opening.on_change:
+            uwsgi.check_background_work()
             request.events = pb.EVENT_CHILD_CHANGED if opening.directory else pb.EVENT_CONTENT_CHANGED
         while True:
             driver = await self.session(until_s)

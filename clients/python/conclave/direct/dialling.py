@@ -54,7 +54,7 @@ class Dialler:
         tls = tls_of_environment() if self._reloads_tls else self._tls
         if self._tls and not tls:
             raise ValueError("CONCLAVE_TLS_CA is no longer set")
-        found = socket.getaddrinfo(address.host, address.port, type=socket.SOCK_STREAM)
+        found = socket.getaddrinfo(address.host, address.port, 0, socket.SOCK_STREAM)  # eventlet renames `type`.
         random.SystemRandom().shuffle(found)
         while True:
             try:

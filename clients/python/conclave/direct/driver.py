@@ -3,11 +3,9 @@
 Callers just post functions, so KeyboardInterrupt cannot leave the machine half changed. asyncio uses this thread too:
 a task cannot be cancelled while its event loop is blocked, so its lease has to continue meanwhile.
 """
-import _thread
 import collections
 import contextlib
 import functools
-import inspect
 import os
 import select
 import signal
@@ -19,7 +17,7 @@ from typing import Any, Callable, Deque, List, Optional, Set
 from ..clock import now_s
 from ..errors import CallError, Code
 from ..retries import warn
-from ..waiting import Signal
+from ..waiting import Signal, has_green_threads, start_thread
 from .dialling import Dialler
 from .locator import Address
 from .machine import Attempt, ConnectionState, Machine
@@ -53,8 +51,7 @@ class Driver:
         self._state = ConnectionState.DISCONNECTED
         self._dialler = dialler
         self._process = os.getpid()
-        # With gevent or eventlet, the thread is a greenlet, which a forked process inherits.
-        self._is_green = not inspect.isbuiltin(_thread.start_new_thread)
+        self._is_green = has_green_threads()
         self._posted: Deque[Callable[[], None]] = collections.deque()
         self._wake_mutex = threading.RLock()  # It keeps the sockets below open during a post.
         self._waker, self._woken = socket.socketpair()
@@ -67,7 +64,7 @@ class Driver:
     def start(self) -> None:
         RUNNING.add(self)
         try:
-            threading.Thread(target=self._run, name="conclave", daemon=True).start()
+            start_thread("conclave", self._run)
         except RuntimeError as error:
             self.machine.stop(CallError(Code.CODE_UNKNOWN, f"the client's thread could not start: {error}"))
             RUNNING.discard(self)
@@ -129,7 +126,7 @@ class Driver:
             self._drop_socket()
             if now_s() >= machine.attempt.start_s:
                 self._attempt = machine.attempt
-                threading.Thread(target=self._dial, args=(self._attempt,), name="conclave_dial", daemon=True).start()
+                start_thread("conclave_dial", functools.partial(self._dial, self._attempt))
         was_safe, slept_s = machine.is_safe, now_s()
         timeout_s = 0.0 if self._posted else max(0.0, min(machine.due_s - slept_s, SLEEP_MAX_S))
         readers = [self._woken, self._socket] if self._socket else [self._woken]
