@@ -8,8 +8,10 @@ conformance_test.py has the failures of the cell and the network.
 import asyncio
 import concurrent.futures
 import contextlib
+import contextvars
 import functools
 import gc
+import itertools
 import os
 import re
 import signal
@@ -18,6 +20,8 @@ import subprocess
 import sys
 import threading
 import time
+import warnings
+from unittest import mock
 
 from harness.cases import Failed, Skipped, expect, options, run_cases
 from harness.cell import ROOT, Cell, free_ports, wait_for
@@ -332,6 +336,133 @@ def dropped_client(cell, _):
     wait_for(lambda: gc.collect() >= 0 and before.issuperset(threading.enumerate()), 10, "its thread ends", 0.1)
 
 
+@both_ways
+def acquire_and_release(client, other, path):
+    lock = client.lock(path, timeout_s=0, ephemeral=True)
+    with other.lock(path, ephemeral=True):
+        expect(not lock.acquire(False) and not lock.acquire(timeout_s=0.2), "a held lock was acquired")
+        with raises(conclave.LockHeld):
+            lock.acquire()
+    expect(lock.acquire(timeout_s=GUARD_S) and lock.held, "a free lock was not acquired")
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        pool.submit(lock.release).result()
+    with raises(RuntimeError, "already been released"):
+        lock.release()
+    directory, _, name = path.rpartition("/")
+    wait_for(lambda: name not in other.children(directory), 10, "the file is removed")
+
+
+@both_ways
+def discovery(client, other, path):
+    with client.watch_members(path) as watch:
+        with client.register(f"{path}/a", b"one"):
+            wait_for(lambda: watch.latest == {"a": b"one"}, 10, "the member appears")
+        expect(other.children(path) == [], "the file has outlived its registration")
+        wait_for(lambda: watch.latest == {}, 10, "the member disappears")
+
+
+def discovery_example(cell, _):
+    def instance(name):
+        return Program([sys.executable, ROOT / "examples/python/discovery.py", name, f"{name}:80"],
+                       Commands(cell).environment | {"PYTHONPATH": PACKAGE.name})
+
+    with instance("a") as first, instance("b") as second:
+        first.until("^{'a': b'a:80', 'b': b'b:80'}$")
+        second.process.send_signal(signal.SIGINT)
+        first.until("^{'a': b'a:80'}$")
+
+
+def permits_released_by_a_pool(cell, _):
+    with connect(cell) as client, concurrent.futures.ThreadPoolExecutor(4) as pool:
+        semaphore = client.semaphore("/pool/permit", 4, timeout_s=GUARD_S)
+        for _ in range(20):
+            expect(all(semaphore.acquire() for _ in range(4)) and not semaphore.acquire(False), "the limit is not 4")
+            list(pool.map(lambda _: semaphore.release(), range(4)))
+        locks_say(cell, "/pool", present=False)
+
+
+def block_that_changes_threads(cell, _):
+    """FastAPI runs each half of a dependency in a copy of the request's context, on any thread of its pool."""
+    def dependency(lock):
+        with lock as held:
+            yield held
+
+    def step(pool, generator):
+        return pool.submit(contextvars.copy_context().run, next, generator, None)
+
+    with connect(cell) as client, concurrent.futures.ThreadPoolExecutor(1) as pool:
+        lock = client.lock("/dependency")
+        first, second = dependency(lock), dependency(lock)
+        step(pool, first).result()
+        waiter = step(pool, second)
+        wait_for(lambda: waiter.done() or "waited for" in Commands(cell).run("locks")[1], 10, "the second one waits")
+        next(first, None)
+        expect(waiter.result().held, "the second request has not got the lock")
+        step(pool, second).result()
+        lock = client.lock("/dependency", shared=True)
+        first, second = dependency(lock), dependency(lock)
+        kept, left = step(pool, first).result(), step(pool, second).result()
+        next(second, None)
+        expect(kept.held and not left.held, "a block has released the lock of another one")
+        next(first, None)
+
+
+def exception_at_any_point(cell, _):
+    """A signal handler can raise at the start of any function, and after any call. Finalizers swallow it."""
+    def interrupt(frame, event, _):
+        if event in ("call", "c_return") and next(points) == point:
+            raise KeyboardInterrupt()
+
+    with connect(cell) as client, mock.patch("sys.unraisablehook"), warnings.catch_warnings(action="ignore"):
+        for lock in client.lock("/any/a", timeout_s=GUARD_S), client.locks("/any/a", "/any/b", timeout_s=GUARD_S):
+            with lock:
+                pass
+            for point in itertools.count():
+                points = itertools.count()
+                try:
+                    sys.setprofile(interrupt)
+                    with lock:
+                        pass
+                    sys.setprofile(None)
+                except KeyboardInterrupt:
+                    expect(not lock.held, f"the lock is still held after an exception at point {point}")
+                if next(points) <= point:
+                    break
+            expect(point > 100, f"only {point} points were tried")
+        locks_say(cell, "/any", present=False)
+
+
+async def failed_task_group(cell, _):
+    """In Python 3.11 and 3.12, the task then counts as being cancelled. A real cancellation must still end it."""
+    async def fail():
+        raise OSError()
+
+    async def lead(_):
+        with contextlib.suppress(ExceptionGroup):
+            async with asyncio.TaskGroup() as group:
+                group.create_task(fail())
+        terms.put_nowait(None)
+        try:
+            await asyncio.sleep(GUARD_S)
+        finally:
+            await asyncio.sleep(0.05)
+
+    terms = asyncio.Queue()
+    async with conclave.AsyncClient(cell.chubby_hosts(), ttl_s=STALL_S, timeout_s=GUARD_S) as client:
+        election = asyncio.create_task(client.elect("/group", "me", lead, lock_delay_s=1))
+        for _ in range(2):
+            await asyncio.wait([election, term := asyncio.create_task(terms.get())], return_when="FIRST_COMPLETED")
+            expect(term.done(), f"the election has ended: {election}")
+            Commands(cell).good("rm", "/group")
+        election.cancel()
+        await asyncio.wait([election], timeout=GUARD_S)
+        expect(election.cancelled() and terms.empty(), "the program's cancellation was swallowed")
+        lock = client.lock("/group")
+        expect(await lock.acquire() and not await client.lock("/group").acquire(False), "the lock is not exclusive")
+        await lock.release()
+        expect(not lock.held, "the lock was not released")
+
+
 def logins(*_):
     with LockCell("both") as cell:
         Commands(cell).run("user", "add", "alice", "--file", cell.directory / "users", text="right password\n")
@@ -346,7 +477,9 @@ def logins(*_):
 
 CASES = [zero_timeout, one_lock_object_in_two_threads, recreated_file, lost_gateway, late_gateway, gateway_manual, fork,
          fork_with_grpc, keyboard_interrupt, leaving_an_election, cancellation, blocked_event_loop, stubborn_leader,
-         reused_lock_object, clean_up, closing_under_a_lock, dropped_client, logins]
+         reused_lock_object, clean_up, closing_under_a_lock, dropped_client, acquire_and_release, discovery,
+         discovery_example, permits_released_by_a_pool, block_that_changes_threads, exception_at_any_point,
+         failed_task_group, logins]
 
 
 def main():

@@ -1,13 +1,13 @@
 """The client for asyncio. Its methods are documented in client.py."""
 import asyncio
 import contextlib
-import ssl
 from typing import Any, Awaitable, Callable, Dict, List, Optional, Sequence, TypeVar, Union
 
 from .backend import File
 from .cancelling import Canceller
 from .direct import files, followers, guards
 from .direct.cell import Cell
+from .direct.dialling import Tls
 from .direct.guards import Guard
 from .direct.machine import ConnectionState
 from .direct.permits import Permits
@@ -73,8 +73,8 @@ class AsyncClient:
     """Connects in `async with`, or else with the first call."""
 
     def __init__(self, servers: Union[str, Sequence[str], None] = None, *, ttl_s: Optional[float] = None,
-                 tls: Optional[ssl.SSLContext] = None, user: str = "", password: Password = "",
-                 users: Sequence[str] = (), timeout_s: float = 10.0) -> None:
+                 tls: Tls = None, user: str = "", password: Password = "", users: Sequence[str] = (),
+                 timeout_s: float = 10.0) -> None:
         self._backend = Cell(servers, ttl_s, tls, user, password, users, timeout_s)
 
     @property

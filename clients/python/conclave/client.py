@@ -1,10 +1,10 @@
 """The client for programs with threads. docs/develop/python.md is its manual."""
-import ssl
 from typing import Iterable, List, Optional, Sequence, Union
 
 from .backend import File
 from .direct import files, followers, guards
 from .direct.cell import Cell
+from .direct.dialling import Tls
 from .direct.guards import Guard
 from .direct.machine import ConnectionState
 from .direct.permits import Permits
@@ -25,7 +25,7 @@ class Client:
 
     servers         "HOST:PORT,..." of one or more replicas. The default is $CONCLAVE_SERVERS, or 127.0.0.1:2190.
     ttl_s           The lease: how long the locks outlive this process if it fails. By default, the cell chooses.
-    tls             Encrypts the connections, and may carry a client certificate. The default is $CONCLAVE_TLS_*.
+    tls             An ssl.SSLContext, or False for no encryption. The default is the files in $CONCLAVE_TLS_*.
     user, password  Log in as a user of the cell. Each connection calls a `password` that is a function, and without
                     a `password` it reads $CONCLAVE_PASSWORD_FILE.
     users           "name:password" pairs for the scheme `digest`.
@@ -33,8 +33,8 @@ class Client:
     """
 
     def __init__(self, servers: Union[str, Sequence[str], None] = None, *, ttl_s: Optional[float] = None,
-                 tls: Optional[ssl.SSLContext] = None, user: str = "", password: Password = "",
-                 users: Sequence[str] = (), timeout_s: float = 10.0) -> None:
+                 tls: Tls = None, user: str = "", password: Password = "", users: Sequence[str] = (),
+                 timeout_s: float = 10.0) -> None:
         self._backend = Cell(servers, ttl_s, tls, user, password, users, timeout_s)
         run(self._backend.connect())
 

@@ -24,26 +24,30 @@ class Master:
         for byte in len(frame).to_bytes(4, "big") + frame:
             self.machine.received(bytes([byte]))
 
-    def welcome(self, epoch):
+    def welcome(self, epoch, features=0):
         self.epoch, self.keep_alives = epoch, 0
         self.machine.connected()
-        self.say(welcome={"session": 7, "epoch": epoch, "lease_ms": 10_000, "strict": True, "members": MEMBERS})
+        self.say(welcome={"session": 7, "epoch": epoch, "lease_ms": 10_000, "strict": True, "members": MEMBERS,
+                          "features": features})
         self.renew()
 
     def renew(self, *notices):
         self.keep_alives += 1
         self.say(keep_alive={"number": self.keep_alives, "epoch": self.epoch, "lease_us": 10**7, "notices": notices})
 
-    def calls(self):
-        """Returns the number, the kind and `answered_below` of the calls that were sent."""
+    def messages(self):
         self.machine.flush()
         output, found = self.machine.output, []
         while output:
             end = 4 + int.from_bytes(output[:4], "big")
-            call = pb.ClientMessage.FromString(bytes(output[4:end])).call
-            found += [(call.number, call.WhichOneof("body"), call.answered_below)] if call.number else []
+            found.append(pb.ClientMessage.FromString(bytes(output[4:end])))
             del output[:end]
         return found
+
+    def calls(self):
+        """Returns the number, the kind and `answered_below` of the calls that were sent."""
+        calls = [message.call for message in self.messages() if message.call.number]
+        return [(call.number, call.WhichOneof("body"), call.answered_below) for call in calls]
 
     def submit(self, handle, kind, body):
         self.machine.calls.submit(call := Call(handle, kind, body, waits=True))
@@ -132,6 +136,67 @@ def test_calls_in_flight_are_bounded_and_a_wait_does_not_count(master, size, sen
         master.machine.calls.abandon(write)
     master.say(reply={"number": 4})
     assert master.calls() == []
+
+
+def test_guarded_call_never_reaches_a_master_without_guards(master):
+    def guarded():
+        master.machine.calls.submit(call := Call(None, "delete", pb.Delete(), sequencer="token"))
+        return call
+
+    unsent = guarded()
+    assert master.calls() == [] and isinstance(unsent.error, conclave.Unsupported) and unsent.done.is_set
+    master.machine.disconnected("upgraded")
+    master.welcome(2, pb.FEATURE_GUARDS)
+    sent = guarded()
+    assert master.messages()[-1].call.sequencer == "token"
+    master.machine.disconnected("killed")
+    master.welcome(3)
+    master.submit(None, "delete", pb.Delete())
+    assert master.calls() == [(3, "delete", 3)]
+    assert sent.error.code == conclave.Code.CODE_UNKNOWN and "outcome is unknown" in str(sent.error)
+
+
+def test_again_repeats_hello_and_the_calls_on_the_same_connection(master):
+    master.acquiring()
+    attempt = master.machine.attempt
+    master.say(again={})
+    master.machine.advance(8)
+    message, = master.messages()
+    assert message.hello.session == 7 and message.hello.stays and master.machine.attempt is attempt
+    assert master.machine.state(8) == conclave.ConnectionState.RECONNECTING
+    master.welcome(1)
+    assert master.calls() == [(2, "acquire", 2)]
+
+
+def test_attempts_behind_a_balancer_are_brief_and_ask_for_forwarding(master):
+    machine, attempts = master.machine, []
+    machine.disconnected("reset")
+    while len(attempts) < 12:
+        attempt = machine.attempt
+        machine.connected()
+        attempts.append((attempt.address.host, master.messages()[0].hello.forward, attempt.start_s))
+        while machine.attempt is attempt:
+            machine.advance(machine.due_s)
+            machine.flush()
+    given, learned = ("given", True), ("learned", False)
+    assert [each[:2] for each in attempts[:6]] == [given, learned, given, given, given, learned]
+    assert attempts[4][2] < 1 and attempts[11][2] - attempts[10][2] >= 10 / 6
+
+
+def test_silent_member_does_not_hide_the_others():
+    locator = Locator(parse_servers("given:1"), random.Random(1))
+    locator.learn(pb.Members(cell_uid=5, addresses=[{"host": host, "port": 1} for host in "abc"]))
+    tried = set()
+    for _ in range(15):
+        tried.add(locator.next(True)[0].host)
+        locator.timed_out()
+    assert tried == {"given", *"abc"}
+
+
+def test_retries_back_off():
+    locator = Locator(parse_servers("given:1"), random.Random(1))
+    pauses_s = [locator.next(False)[1] for _ in range(40)]
+    assert max(pauses_s[:3]) < 0.1 and all(0.5 <= pause_s <= 1 for pause_s in pauses_s[30:])
 
 
 def test_only_the_own_cell_can_end_the_session(master):

@@ -6,7 +6,6 @@ import functools
 import itertools
 import os
 import random
-import ssl
 import sys
 import threading
 import weakref
@@ -23,7 +22,7 @@ from ..v1 import chubby_pb2 as pb
 from ..waiting import Signal, Steps, deadline_after, run, run_in_background, wait, wait_for_any
 from . import uwsgi
 from .calls import Call, Handle
-from .dialling import Dialler
+from .dialling import Dialler, Tls
 from .driver import RUNNING, Driver
 from .locator import Locator
 from .machine import END_S, ConnectionState, Machine
@@ -148,7 +147,7 @@ class DirectNode:
 class Cell:
     is_direct = True
 
-    def __init__(self, servers: Union[str, Sequence[str], None], ttl_s: Optional[float], tls: Optional[ssl.SSLContext],
+    def __init__(self, servers: Union[str, Sequence[str], None], ttl_s: Optional[float], tls: Tls,
                  user: str, password: Password, users: Sequence[str], timeout_s: float) -> None:
         if timeout_s is None or not timeout_s > 0:
             raise ValueError(f"timeout_s must be positive, not {timeout_s}")

@@ -3,12 +3,13 @@ import os
 import random
 import socket
 import ssl
-from typing import Any, List, Optional, Sequence, Union
+from typing import Any, List, Literal, Optional, Sequence, Union
 
 from ..login import Password, credentials_of, password_source
 from .locator import DEFAULT_PORT, Address, parse_servers
 from .machine import HELLO_MAX_S, HELLO_S
 
+Tls = Union[ssl.SSLContext, Literal[False], None]
 REPORT_BYTES_MAX = 1 << 20
 LOCK_SERVICE_ROW = b"conclave_lock_service\t"
 
@@ -34,14 +35,14 @@ def tls_of_environment() -> Optional[ssl.SSLContext]:
 class Dialler:
     """Its methods block. They read certificates and the password again each time, because those can be replaced."""
 
-    def __init__(self, servers: Union[str, Sequence[str], None], tls: Optional[ssl.SSLContext], user: str,
-                 password: Password, users: Sequence[str]) -> None:
-        if tls is not None and not isinstance(tls, ssl.SSLContext):
+    def __init__(self, servers: Union[str, Sequence[str], None], tls: Tls, user: str, password: Password,
+                 users: Sequence[str]) -> None:
+        if tls not in (None, False) and not isinstance(tls, ssl.SSLContext):
             raise TypeError("tls must be an ssl.SSLContext, such as ssl.create_default_context(cafile=...)")
         self.servers = parse_servers(os.environ.get("CONCLAVE_SERVERS", "127.0.0.1") if servers is None else servers)
         # The variable also serves the commands that speak ZooKeeper's protocol.
         self.may_name_other_ports = servers is None and all(each.port != DEFAULT_PORT for each in self.servers)
-        self._tls = tls or tls_of_environment()
+        self._tls = tls_of_environment() if tls is None else tls
         self._reloads_tls = self._tls is not tls
         self._user, self._password, self._users = user, password_source(user, password), users
         self.credentials()  # Mistakes are reported at once.
