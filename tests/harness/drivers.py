@@ -50,7 +50,7 @@ class Driver(Program):
 
     def result(self, wanted="ok"):
         status, words = self.receive()
-        while status == "timeout" != wanted and self.asked.startswith(("try ", "trypermit ")):  # Python allows only 2 s for it.
+        while status == "timeout" != wanted and self.asked.startswith("try"):  # Python allows only 2 s for it.
             self.send(self.asked)
             status, words = self.receive()
         expect(status == wanted, lambda: f"{self.kind}: {self.asked[:99]}: not {wanted} but {status} {' '.join(words)}")

@@ -14,7 +14,7 @@ import sys
 import threading
 import time
 
-from conformance import connections, library, releases
+from conformance import churn, connections, library, releases
 from conformance.stage import CASES, SHORT_S, case, eventually, play, start_the_rest
 from harness.cases import expect, options, run_cases
 from harness.cell import HOST, Cell, wait_for
@@ -429,7 +429,8 @@ def previous_release(current, steps):
 
 
 def main():
-    cases = CASES | connections.OWN_CELLS | {"security": security, "previous_release": previous_release}
+    cases = CASES | connections.OWN_CELLS | {"security": security, "previous_release": previous_release,
+                                             "million_locks": churn.million_locks}
     only = options(cases, __doc__).parse_args().only
     driver_command("go")
     # A replica ends with the thread that has started it.

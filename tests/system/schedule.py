@@ -53,6 +53,7 @@ RUNS = {
     "compare": [Run(FULL, 200, SEED)],
     "conformance": [Run(FULL, 400),
                     Run(LATENCY, 200, only=("rolling_restart", "no_quorum", "unreachable_members")),
+                    Run(ENGINES, 600, only=("million_locks",)),
                     Run(RELEASES, 200, only=("previous_release",))],
     "consistency": [Run(FULL, 400)],
     "console": [Run(FULL, 60)],

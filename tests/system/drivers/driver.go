@@ -70,21 +70,25 @@ func connect(ctx context.Context, words []string) (err error) {
 	return err
 }
 
-func count(ctx context.Context, path string, goroutines, rounds uint64) {
+func inParallel(goroutines, rounds uint64, work func(goroutine, round uint64)) {
 	var group sync.WaitGroup
 	for ; goroutines > 0; goroutines-- {
 		group.Add(1)
-		go func() {
+		go func(goroutine uint64) {
 			defer group.Done()
 			for round := rounds; round > 0; round-- {
-				lock := must(client.Lock(ctx, path))
-				value := number(string(must(client.Read(lock.Context(), path)).Contents))
-				must(client.Write(lock.Context(), path, []byte(fmt.Sprint(value+1))))
-				must(0, lock.Unlock())
+				work(goroutine, round)
 			}
-		}()
+		}(goroutines)
 	}
 	group.Wait()
+}
+
+func increment(ctx context.Context, path string) {
+	lock := must(client.Lock(ctx, path))
+	value := number(string(must(client.Read(lock.Context(), path)).Contents))
+	must(client.Write(lock.Context(), path, []byte(fmt.Sprint(value+1))))
+	must(0, lock.Unlock())
 }
 
 func stand(path, identity, file string) {
@@ -162,7 +166,12 @@ func run(ctx context.Context, command string, words []string) (result any, err e
 	case "verify":
 		return digits[verifier.Accept(strings.Join(words[1:], " "), path)], nil
 	case "count":
-		count(ctx, path, number(words[1]), number(words[2]))
+		inParallel(number(words[1]), number(words[2]), func(_, _ uint64) { increment(ctx, path) })
+	case "churn":
+		inParallel(number(words[1]), number(words[2]), func(goroutine, round uint64) {
+			name := fmt.Sprintf("%s-%d-%d", path, goroutine, round)
+			must(0, must(client.Lock(ctx, name, conclave.Ephemeral())).Unlock())
+		})
 	case "elect":
 		go stand(path, words[1], append(words, os.DevNull)[2])
 	case "term":
