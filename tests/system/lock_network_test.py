@@ -93,6 +93,7 @@ class Holders:
             commands.good("evict", path)
             expect(wrapper.code() == 124 and "evicted" in wrapper.error_text(), f"{path}: {wrapper.errors}")
         paused = [path for path, wrapper in self.wrappers.items() if "jeopardy" in wrapper.error_text()]
+        expect(not paused or not is_latency_run(), f"these jobs were paused: {paused}")
         return f"{len(self.wrappers) + len(self.drivers)} locks kept, {len(paused)} jobs paused"
 
 
