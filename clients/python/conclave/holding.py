@@ -130,6 +130,12 @@ HOLDS: "weakref.WeakValueDictionary[Tuple[int, int, str], Hold]" = weakref.WeakV
 Take = Callable[[str, Opening, Patience, List[Node]], Awaitable[Tuple[str, Node, Grant]]]
 
 
+async def close_others(opened: List[Node], kept: Node, until_s: Optional[float]) -> None:
+    """The loop must not be inlined in a `try`: in Python 3.12 and 3.13, a signal's exception can skip its handler."""
+    for closed in [node.close() for node in opened if node is not kept]:
+        await wait(min(until_s or math.inf, now_s() + RELEASE_S), closed)
+
+
 def key_of(backend: Backend, name: str) -> Tuple[int, int, str]:
     """Returns the key under which HOLDS has the caller's acquisition of a lock."""
     return id(backend), id(Flow.current()), split_cell(name)[1] if isinstance(name, str) else name
@@ -248,8 +254,7 @@ class BaseLock:
         try:
             name, node, grant = await (self._take or self._take_file)(self.name, opening, patience, opened)
             written = await node.write(self._identity, None, patience.until_s) if self._identity else 0
-            for closed in [other.close() for other in opened if other is not node]:
-                await wait(min(patience.until_s or math.inf, now_s() + RELEASE_S), closed)
+            await close_others(opened, node, patience.until_s)
             if self._backend.is_direct and not node.is_held():
                 raise LockLost(f"{self.name}: the lock was lost while it was being acquired")
             hold = Hold(name, node, grant, self._owner(), written, self._shared, statement)
