@@ -57,7 +57,7 @@ application.mount("/", shop_asgi.application)
 """
 
 GUNICORN = f"{sys.executable} -m gunicorn --bind fd://FD --workers 2"
-UWSGI = "uwsgi --plugin python3 --http-socket fd://FD --master --processes 2 --die-on-term --need-app --module wsgi"
+UWSGI = "uwsgi --plugin python3 --http-socket fd://FD --master --processes 2 --need-app --module wsgi"
 SERVERS = {
     "gunicorn_threads_preload": f"{GUNICORN} --threads 4 --preload wsgi",
     "gunicorn_gevent": f"{GUNICORN} --worker-class gevent wsgi",
@@ -98,12 +98,10 @@ def serving(cell, name):
                                   stderr=out, stdin=subprocess.DEVNULL, pass_fds=[number], start_new_session=True)
     try:
         yield get, log.read_text
-        server.terminate()
-        server.wait(GUARD_S)
     except BaseException:
         print(log.read_text()[-4000:])
         raise
-    finally:
+    finally:  # uWSGI loses a SIGTERM that arrives while a worker is loading.
         with contextlib.suppress(ProcessLookupError):
             os.killpg(server.pid, signal.SIGKILL)
         server.wait()
