@@ -9,7 +9,7 @@ from harness.cell import ROOT, Cell
 from harness.drivers import SOURCES, Driver
 
 ROUNDS, LOCKS_PER_ROUND, WARM_ROUNDS = 100, 10_000, 20
-GROWTH_MAX_KIB = 12 << 10  # This allows for the allocator, and is 16 bytes for each lock after the warm-up.
+GROWTH_MAX_KIB = 8 << 10  # This allows for the allocator, and is 10 bytes for each lock after the warm-up.
 
 
 def resident_kib(pid):
@@ -17,7 +17,8 @@ def resident_kib(pid):
 
 
 def million_locks(*_):
-    with Cell() as cell:
+    # By default, the part of the log that stays in memory would still grow long after the warm-up.
+    with Cell(settings={"conclave.storage.log_bytes_in_memory": "1MiB"}) as cell:
         program = cell.directory / "go-driver"  # The race detector would distort the memory.
         subprocess.run([ROOT / "tools/go", SOURCES, "go", "build", "-o", program], check=True)
         cell.begin()
