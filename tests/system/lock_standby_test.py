@@ -57,9 +57,11 @@ def timeout_in_outage(outage_s):
 def identity_with_newline():
     with running_cell() as c, c.start("elect", "/leader", "--id", "a\nforged", *JOB) as leader:
         leader.until("in")
-        with c.start("elect", "/leader", "--id", "b", *JOB) as standby:
-            standby.until_error("is primary")
-            expect(len(standby.errors) == 1 and "forged" in standby.errors[0], f"{standby.errors}")
+        with c.start(*CANDIDATE) as standby, c.start("elect", "/leader", "--follow") as observer:
+            for candidate in standby, leader:
+                candidate.until_error("is primary")
+                expect(len(candidate.errors) == 1 and "forged" in candidate.errors[0], f"{candidate.errors}")
+            expect("forged" in (line := observer.line()), f"the observer takes {line} for the identity")
 
 
 def two_elections():
