@@ -24,8 +24,9 @@ enum class Channel : uint8_t {
   digests,    // of the state, to compare
   witnesses,  // what a witness may forget, and where its log goes on
   health,     // whether a replica makes progress, and which peers it hears
+  locks,      // connections of lock service clients, forwarded to the master
 };
-constexpr size_t kChannels = 9;
+constexpr size_t kChannels = 10;
 
 constexpr std::optional<Channel> channel_of(uint8_t type) {
   constexpr std::array kFirstTypes{Channel::engine,    Channel::requests,  Channel::requests,

@@ -26,7 +26,8 @@ TEST(ChannelOf, EachHasSixteenMore) {
   EXPECT_EQ(channel_of(112), Channel::digests);
   EXPECT_EQ(channel_of(128), Channel::witnesses);
   EXPECT_EQ(channel_of(144), Channel::health);
-  EXPECT_EQ(channel_of(160), std::nullopt);
+  EXPECT_EQ(channel_of(160), Channel::locks);
+  EXPECT_EQ(channel_of(176), std::nullopt);
   EXPECT_EQ(channel_of(255), std::nullopt);
 }
 

@@ -44,6 +44,7 @@ enum PeerFeature : uint64_t {
   kHearsSuspicions = 32768,    // takes the message `suspicion` from a master that hands over to it
   kRenewsUrgently = 65536,     // takes the messages `touches partly heard`, `renewals` and `renewed`
   kHearsRefusals = 131072,     // takes vitals with the flag `refuses clients`
+  kForwardsLocks = 262144,     // uses the channel `locks`
 };
 
 // A frame overtakes those of later lanes. With a peer that lacks kSplitsFrames, all frames keep their order.

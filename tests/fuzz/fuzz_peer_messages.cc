@@ -11,6 +11,7 @@
 #include "wire/peer/request_messages.h"
 #include "wire/peer/sign_messages.h"
 #include "wire/peer/snapshot_messages.h"
+#include "wire/peer/tunnel_messages.h"
 #include "wire/peer/vitals.h"
 #include "wire/peer/witness_messages.h"
 
@@ -158,6 +159,8 @@ Result<Bytes> reread(BytesView frame) {
       return reread(decode_digest_message, frame);
     case env::Channel::witnesses:
       return reread(decode_witness_message, frame);
+    case env::Channel::locks:
+      return reread(decode_tunnel_message, frame);
     case env::Channel::health: {
       const auto decoded = decode_vitals(frame);
       if (!decoded) return std::unexpected(decoded.error());

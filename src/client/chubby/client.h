@@ -90,6 +90,8 @@ class Client final : public LockService, SessionUser {
   const env::Address& replica() const { return session_.replica(); }
   // Why the last attempt or connection ended; empty before the first.
   const std::string& last_failure() const { return session_.last_failure(); }
+  // After session_expired: the cell has refused to open the session, for example for its login.
+  bool was_refused() const { return session_.was_refused(); }
   Refusal refusal() const { return session_.refusal(); }
   const Figures& figures() const { return figures_; }
   size_t cached_nodes() const { return cache_.entries(); }

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
@@ -57,6 +58,8 @@ struct Options {
   Duration ttl = {};
   // Lets the clients of one cell on one loop share what they learn. Null: this client learns for itself.
   std::shared_ptr<KnownMembers> members = nullptr;
+  // If it is set, each connection calls it instead of using `password`, so that the password can change.
+  std::function<Bytes()> current_password = nullptr;
 };
 
 struct Figures {

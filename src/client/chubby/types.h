@@ -197,7 +197,8 @@ struct LockPlace {
   SessionId session;
   uint64_t handle = 0;  // at the master
   LockMode mode = LockMode::exclusive;
-  bool lost = false;  // the session has ended; its lock-delay passes (CH-39)
+  bool lost = false;       // the session has ended; its lock-delay passes (CH-39)
+  bool stands_by = false;  // a waiter that is a candidate in an election
 };
 struct LockInfo {
   std::string path;

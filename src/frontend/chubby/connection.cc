@@ -38,6 +38,11 @@ void Connection::relay_to(FrameTaker* taker) {
   frames_.set_frame_bytes_max(wire::kProxyFrameBytesMax);
 }
 
+void Connection::hold_back(bool is_held_back) {
+  if (std::exchange(held_back_, is_held_back) == is_held_back || paused_) return;
+  is_held_back ? stream_->pause_reading() : stream_->resume_reading();
+}
+
 // One answer may be longer than the limit: what counts is what was left unread before it.
 void Connection::send(Bytes frame) {
   if (closed_ || finishing_) return;
@@ -103,7 +108,7 @@ env::Progress Connection::go_on_reading(Budget& budget) {
   if (!read) on_fault(read.error(), /*speaks_tls=*/false);
   tracked_->recount();
   if (budget.is_spent()) return env::Progress::more;
-  if (std::exchange(paused_, false)) stream_->resume_reading();
+  if (std::exchange(paused_, false) && !held_back_) stream_->resume_reading();
   backlog_.reset();
   return env::Progress::done;
 }

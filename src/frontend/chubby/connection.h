@@ -43,6 +43,7 @@ class Connection final : public ClientLink, private env::StreamHandler, private 
   void fail(std::string_view reason) override;
 
   uint64_t number() const { return number_; }
+  const env::Address& address() const { return stream_->peer(); }
   const std::string& host_name() const { return stream_->peer().host; }
   std::string certified_subject() const { return stream_->certified_subject(); }
   Instant opened() const { return opened_; }
@@ -70,6 +71,10 @@ class Connection final : public ClientLink, private env::StreamHandler, private 
   void set_members_version(uint32_t version) { members_version_ = version; }
   // It is a proxy's: `taker` gets all further messages, and the server looks after what is unsent.
   void relay_to(FrameTaker* taker);
+  // It is forwarded to the master, and `taker` gets all further messages.
+  void forward_to(FrameTaker* taker) { taker_ = taker; }
+  // Stops reading while the taker is behind.
+  void hold_back(bool is_held_back);
   size_t unsent_bytes() const { return stream_->unsent_bytes(); }
 
  private:
@@ -108,6 +113,7 @@ class Connection final : public ClientLink, private env::StreamHandler, private 
   bool finishing_ = false;  // nothing more is read
   bool closed_ = false;
   bool paused_ = false;
+  bool held_back_ = false;
   std::string why_closed_;
   uint64_t term_ = 0;
   std::unique_ptr<env::Job> backlog_;  // handles the frames that did not fit into their turn; null: there are none

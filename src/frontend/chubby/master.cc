@@ -152,7 +152,10 @@ void Master::on_applied(const state::Applied& applied) {
     calls_.locks().lock_changed(path);  // readers behind a reader
     calls_.handles().lock_acquired(applied.session, path);
   }
-  for (const std::string& path : applied.released_locks) calls_.locks().lock_changed(path);
+  for (const std::string& path : applied.released_locks) {
+    calls_.locks().lock_changed(path);
+    reaper_.review(path);
+  }
   for (const state::LockClaim& lost : applied.lost_locks) calls_.locks().lock_changed(lost.path);
   for (const SessionId id : applied.closed_sessions) end_session(id);
 }
@@ -163,9 +166,7 @@ void Master::on_node_event(const state::NodeEvent& event) {
   events_.changed(event);
   if (!deleted) return;
   // The directory that it was in may have been kept by it alone.
-  const std::string_view parent = state::parent_path(event.path);
-  const auto above = replica_.state().get(parent, state::super_identities());
-  if (above && state::lives_while_open(above->kind)) reaper_.review(std::string(parent), above->stat.czxid);
+  reaper_.review(std::string(state::parent_path(event.path)));
 }
 
 void Master::on_tick() {

@@ -70,6 +70,12 @@ Result<> Server::listen_at(env::Network& network, const env::Address& address) {
   return {};
 }
 
+void Server::forward_through(env::PeerNetwork& peers) {
+  tunnels_.emplace(executor_, peers, entropy_, [this](std::unique_ptr<env::Stream> stream) {
+    if (!listeners_.empty()) accept(std::move(stream));
+  });
+}
+
 std::vector<env::Address> Server::addresses() const {
   std::vector<env::Address> out;
   out.reserve(listeners_.size());
@@ -144,7 +150,11 @@ void Server::gone(Connection* connection) {
   const auto self = connections_.find(number);
   buried_.push_back(std::move(self->second));
   connections_.erase(self);
-  if (buried_.size() == 1) executor_.post(alive_.guard([this] { buried_.clear(); }));
+  if (buried_.size() == 1)
+    executor_.post(alive_.guard([this] {
+      for (const auto& buried : buried_) forwardings_.erase(buried->number());
+      buried_.clear();
+    }));
 }
 
 std::string Server::client_of(SessionId session) const {
@@ -170,6 +180,10 @@ void Server::on_mastership(std::optional<Epoch> epoch) {
   upkeep_.wake();
 }
 
+void Server::on_role(const replica::RoleReport& report) {
+  if (tunnels_) tunnels_->keep_only(report.master);
+}
+
 // The clients of the former master reconnect, here or elsewhere.
 bool Server::dismiss_former_clients(Budget& budget) {
   while (next_dismissed_) {
@@ -180,7 +194,7 @@ bool Server::dismiss_former_clients(Budget& budget) {
     next_dismissed_ = next->first + 1;
     budget.spend(cost::kItem);
     if (!connection->greeted() || connection->term() == term_ || !connection->route().direct()) continue;
-    if (waiting_.contains(next->first)) continue;
+    if (waiting_.contains(next->first) || forwardings_.contains(next->first)) continue;
     send_elsewhere(connection, "the master has changed");
     budget.spend(2 * kSendCost);
   }
@@ -189,7 +203,7 @@ bool Server::dismiss_former_clients(Budget& budget) {
 }
 
 bool Server::answer_waiting(Budget& budget) {
-  for (; !waiting_.empty() && (master_ == nullptr || master_->ready()); budget.spend(kSubmitCost + kSendCost)) {
+  for (; !waiting_.empty() && (master_ == nullptr || has_room_for_handshake()); budget.spend(kSubmitCost + kSendCost)) {
     if (budget.is_spent()) return false;
     const auto first = waiting_.extract(waiting_.begin());
     Connection* const connection = connections_.at(first.key()).get();
@@ -270,6 +284,7 @@ ServerFigures Server::figures() const {
   return {.connections = connections_.size(),
           .plain_connections = plain_connections_,
           .waiting = waiting_.size(),
+          .forwarded = forwardings_.size(),
           .master = master_ != nullptr ? master_->figures() : MasterFigures()};
 }
 

@@ -22,6 +22,8 @@
 #include "frontend/chubby/member_list.h"
 #include "frontend/chubby/proxy_links.h"
 #include "frontend/chubby/settings.h"
+#include "frontend/chubby/tunnels/forwarding.h"
+#include "frontend/chubby/tunnels/tunnels.h"
 #include "replica/replica_port.h"
 
 namespace conclave::frontend::chubby {
@@ -29,7 +31,8 @@ namespace conclave::frontend::chubby {
 struct ServerFigures {
   size_t connections = 0;
   size_t plain_connections = 0;  // of them, those that said Hello without TLS
-  size_t waiting = 0;            // until this master is ready
+  size_t waiting = 0;            // until this master is ready for their handshakes
+  size_t forwarded = 0;          // to the master
   MasterFigures master;
 };
 
@@ -41,6 +44,8 @@ class Server final : public replica::ReplicaObserver, public replica::ChangeGate
 
   // Binds every address of the settings, for streams and for datagrams; all or none.
   Result<> listen(env::Network& network);
+  // Lets clients reach the master through other replicas. `peers` outlives *this.
+  void forward_through(env::PeerNetwork& peers);
   std::vector<env::Address> addresses() const;
   // Stops listening and closes every connection.
   void stop();
@@ -50,6 +55,7 @@ class Server final : public replica::ReplicaObserver, public replica::ChangeGate
   void on_state_replaced() override {}  // of a replica that is not the master
   void on_serving_changed(bool) override {}
   void on_mastership(std::optional<Epoch> epoch) override;
+  void on_role(const replica::RoleReport& report) override;
   // replica::ChangeGate
   bool admit(const state::Transaction& txn, uint64_t ticket) override;
 
@@ -81,6 +87,10 @@ class Server final : public replica::ReplicaObserver, public replica::ChangeGate
     Duration lease;    // for a new session; 0: the cell chooses
     bool no_cache = false;
   };
+  // Returns false if no master can be reached.
+  bool forward(Connection* connection, const wire::Hello& hello);
+  bool has_room_for_handshake() const;
+  void submit_handshake(state::Request request, replica::Completion done);
   void answer_hello(Connection* connection, const wire::Hello& hello);
   void answer_proxy(Connection* connection, const wire::Hello& hello);
   void check_user(Connection* connection, BytesView user_and_password, Asked asked);
@@ -108,10 +118,12 @@ class Server final : public replica::ReplicaObserver, public replica::ChangeGate
   env::ClientBuffers buffers_{clock_, executor_, settings_.limits.buffers};
   std::vector<std::unique_ptr<env::Listener>> listeners_;
   std::vector<std::unique_ptr<env::DatagramSocket>> sockets_;
+  std::optional<Tunnels> tunnels_;
   std::map<uint64_t, std::unique_ptr<Connection>> connections_;
   std::map<uint64_t, wire::Hello> waiting_;  // by connection: until the master is ready
   std::map<SessionId, uint64_t> holders_;    // the connection that a session is at, or comes back at
   std::vector<std::unique_ptr<Connection>> buried_;
+  std::map<uint64_t, std::unique_ptr<Forwarding>> forwardings_;  // by connection, which they do not outlive
   std::vector<std::unique_ptr<env::Stream>> turned_away_;
   ProxyLinks proxy_links_;          // destroyed before the streams of their clients
   std::deque<uint64_t> newcomers_;  // connections whose time for Hello is not over, by age
@@ -119,6 +131,7 @@ class Server final : public replica::ReplicaObserver, public replica::ChangeGate
   uint64_t term_ = 0;                       // counts the changes of mastership
   std::optional<uint64_t> next_dismissed_;  // connections from this number on may be those of a former master
   size_t plain_connections_ = 0;
+  size_t handshakes_ = 0;  // that wait for the log
   log::Limit refusal_lines_, too_many_lines_, failure_lines_;
   MemberList members_{clock_, replica_};
   login::PasswordChecks passwords_;

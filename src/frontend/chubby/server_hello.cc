@@ -4,6 +4,7 @@
 
 #include "base/crypto/secret.h"
 #include "base/log.h"
+#include "base/probe.h"
 #include "frontend/chubby/login/session_password.h"
 #include "frontend/chubby/proxies/trust.h"
 #include "frontend/chubby/server.h"
@@ -14,6 +15,7 @@ namespace conclave::frontend::chubby {
 namespace {
 
 constexpr size_t kCredentialsMax = 16;
+constexpr size_t kHandshakesMax = 1'024;
 constexpr size_t kUserBytesMax = 4'096;  // with the password
 
 }  // namespace
@@ -31,13 +33,45 @@ void Server::on_hello(Connection* connection, const wire::Hello& hello) {
     return refuse(connection, fmt::format("{}{}", wire::kOtherCellRefusal, settings_.cell));
   }
   if (hello.members_only()) return send_elsewhere(connection, "no session was requested");
-  if (master_ == nullptr) return send_elsewhere(connection, "this replica is not the master");
-  if (!master_->ready()) {
-    master_->client_waits();
-    waiting_.emplace(connection->number(), hello);
+  if (master_ == nullptr) {
+    if (!forward(connection, hello)) send_elsewhere(connection, "this replica is not the master");
     return;
   }
-  answer_hello(connection, hello);
+  // A proxy does not queue behind the clients, because many others wait for it.
+  if (is_of_proxy(hello) ? master_->ready() : waiting_.empty() && has_room_for_handshake())
+    return answer_hello(connection, hello);
+  if (!master_->ready()) master_->client_waits();
+  waiting_.emplace(connection->number(), hello);
+}
+
+bool Server::forward(Connection* connection, const wire::Hello& hello) {
+  if (!hello.forward() || !tunnels_ || !connection->route().direct() || !replica_.serving()) return false;
+  const replica::Status status = replica_.status();
+  const auto master = std::ranges::find(status.peers, status.master, &replica::PeerStatus::id);
+  if (master == status.peers.end() || master->id == replica_.id() || !master->front_ends.contains(kLockService))
+    return false;
+  auto tunnel = tunnels_->open(master->id, {.host = connection->address().host,
+                                            .port = connection->address().port,
+                                            .encrypted = !connection->greeted_in_plain(),
+                                            .subject = connection->certified_subject()});
+  if (tunnel == nullptr) return false;
+  CONCLAVE_PROBE("chubby.client-forwarded");
+  forwardings_[connection->number()] = std::make_unique<Forwarding>(executor_, *connection, std::move(tunnel), hello);
+  return true;
+}
+
+// The others wait outside the log, where a handshake is dropped if its client gives up.
+bool Server::has_room_for_handshake() const {
+  return master_->ready() && handshakes_ < kHandshakesMax;
+}
+
+void Server::submit_handshake(state::Request request, replica::Completion done) {
+  ++handshakes_;
+  replica_.submit(std::move(request), alive_.guard([this, done = std::move(done)](replica::Reply reply) mutable {
+    --handshakes_;
+    if (!waiting_.empty()) upkeep_.wake();
+    done(std::move(reply));
+  }));
 }
 
 void Server::answer_hello(Connection* connection, const wire::Hello& hello) {
@@ -178,7 +212,7 @@ void Server::open_session(Connection* connection, Asked asked) {
     here->claim(session);
     welcome(here, session, password, std::move(who));
   };
-  replica_.submit(std::move(request), alive_.guard(std::move(opened)));
+  submit_handshake(std::move(request), std::move(opened));
 }
 
 // The older connection is closed before the request to resume is made (ADR 10).
@@ -209,7 +243,7 @@ void Server::resume_session(Connection* connection, SessionId session, const Byt
     if (reply.outcome.code != state::Code::ok) return send_elsewhere(here, "the master failed to resume the session");
     welcome(here, session, password, std::move(who));
   };
-  replica_.submit(std::move(request), alive_.guard(std::move(resumed)));
+  submit_handshake(std::move(request), std::move(resumed));
 }
 
 void Server::welcome(Connection* connection, SessionId session, BytesView password, state::Identities who) {
@@ -227,6 +261,7 @@ void Server::welcome(Connection* connection, SessionId session, BytesView passwo
   *welcome.mutable_members() = members_.tell(*connection);
   // A lease that the cell has lengthened to save KeepAlives also keeps their slower schedule.
   welcome.set_strict(connection->chose_lease() || known->timeout_ms <= settings_.lease.ms());
+  welcome.set_features(wire::FEATURE_GUARDS);
   welcome.set_calls_max(static_cast<uint32_t>(settings_.limits.calls_max));
   connection->send(message);
   master_->attach(session, connection, std::move(who), connection->route());

@@ -26,6 +26,7 @@ Result<> LocksPart::start() {
   const env::World env = world_.env();
   server_ =
       std::make_unique<frontend::chubby::Server>(env.clock, env.executor, env.entropy, replica_.port(), settings_);
+  server_->forward_through(env.peers);
   return server_->listen(tls_.lock_service());
 }
 
@@ -40,6 +41,8 @@ std::vector<PartFigures> LocksPart::figures() const {
       {.help = "Open connections, direct or proxied", .figures = {{"lock_connections", figures.connections}}},
       {.help = "Lock service connections without TLS",
        .figures = {{"lock_plain_connections", figures.plain_connections}}},
+      {.help = "Lock service connections that this replica forwards to the master",
+       .figures = {{"lock_forwarded_connections", figures.forwarded}}},
       {.help = "Lock service sessions", .figures = {{"lock_sessions", figures.master.sessions}}},
       {.help = "Connected proxies", .figures = {{"lock_proxies", figures.master.proxies}}},
       {.help = "Sessions connected through a proxy", .figures = {{"lock_relayed_sessions", figures.master.relayed}}},

@@ -76,7 +76,7 @@ void Waiters::hear_clients(const OrderedJson& addresses) {
 }
 
 // {"lines": {"/a": [[session, is it shared], ...]}, "clients": [[session, address], ...]}, with those that have the
-// lock.
+// lock. A candidate in an election has null as its second element.
 OrderedJson Waiters::tell(std::string_view question) const {
   const auto* const master = locks_.master();
   if (master == nullptr) return nullptr;
@@ -90,7 +90,8 @@ OrderedJson Waiters::tell(std::string_view question) const {
     path_bytes += path.size();
     OrderedJson& waiters = lines[path] = OrderedJson::array();
     for (const frontend::chubby::Waiter& waiter : line | std::views::take(kToldOfOne)) {
-      waiters.push_back({waiter.holder.session.value, waiter.mode == state::LockMode::shared});
+      const OrderedJson is_shared = waiter.mode == state::LockMode::shared;
+      waiters.push_back({waiter.holder.session.value, waiter.stands_by ? OrderedJson() : is_shared});
       add_client(waiter.holder.session);
     }
     const state::Lock* const lock = replica_.state().lock(path);
@@ -110,10 +111,11 @@ void Waiters::hear(const OrderedJson& told) {
   if (lines == told.end() || !lines->is_object() || clients == told.end()) return;
   for (const auto& [path, waiters] : lines->items()) {
     for (const OrderedJson& one : waiters) {
-      if (!is_session_pair(one) || !one[1].is_boolean()) return;
+      if (!is_session_pair(one) || (!one[1].is_boolean() && !one[1].is_null())) return;
       frontend::chubby::Waiter waiter;
       waiter.holder.session = SessionId(one[0].get<int64_t>());
-      waiter.mode = one[1].get<bool>() ? state::LockMode::shared : state::LockMode::exclusive;
+      waiter.stands_by = one[1].is_null();
+      waiter.mode = one[1] == true ? state::LockMode::shared : state::LockMode::exclusive;
       heard_[path].push_back(waiter);
     }
   }

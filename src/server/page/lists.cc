@@ -189,7 +189,9 @@ class LockList {
     }
     for (const frontend::chubby::Waiter& waiter : waiters) {
       if (line.waiters.size() == most) break;
-      line.waiters.push_back({.session = waiter.holder.session, .shared = waiter.mode == state::LockMode::shared});
+      line.waiters.push_back({.session = waiter.holder.session,
+                              .shared = waiter.mode == state::LockMode::shared,
+                              .stands_by = waiter.stands_by});
     }
     return line;
   }

@@ -40,6 +40,7 @@ Result<> ReplicaProcess::start(const env::World& world, replica::Options options
   if (lock_service) {
     lock_service_ = std::make_unique<frontend::chubby::Server>(world.clock, world.executor, world.entropy, *replica_,
                                                                *std::move(lock_service));
+    lock_service_->forward_through(world.peers);
     if (auto listening = lock_service_->listen(world.network); !listening) return listening;
   }
   replica_->start([this](const Error& error) { on_exit_(error); });

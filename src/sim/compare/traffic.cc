@@ -39,6 +39,7 @@ Traffic::Count Traffic::total(bool background) const {
 void TrafficMeter::sent(ReplicaId from, ReplicaId to, BytesView frame) {
   const auto channel = env::channel_of(frame);
   // These are the same with every engine.
+  if (channel == env::Channel::locks) return;
   if (channel == env::Channel::digests || channel == env::Channel::members || channel == env::Channel::health) return;
   const Name name = name_of(from, to, frame);
   Traffic::Kind& kind = traffic_.kinds[name.kind];

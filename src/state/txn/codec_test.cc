@@ -135,7 +135,11 @@ Request random_request(Random& r) {
   request.session = random_session(r);
   for (uint64_t n = r.below(4); n > 0; --n) request.identities.push_back({random_bytes(r, 6), random_bytes(r, 20)});
   request.body = random_body(r);
-  if (r.chance(1, 4)) request.guard = {random_bytes(r, 40), Zxid(r.u64()), Zxid(r.u64())};
+  if (r.chance(1, 4)) {
+    request.guard = {random_bytes(r, 40), Zxid(r.u64()), Zxid(r.u64())};
+    std::erase(request.guard->path, '\0');  // A guard names a node that exists.
+    if (r.chance(1, 2)) request.guard->lock = {random_bytes(r, 40), r.chance(1, 2), Zxid(r.u64())};
+  }
   if (r.chance(1, 4)) request.call = random_call(r);
   return request;
 }

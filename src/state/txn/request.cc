@@ -352,9 +352,27 @@ RequestBody get_body(Decoder& in, std::shared_ptr<UnreadOperations>* unread) {
   return EpochStartRequest{};
 }
 
+// The lock follows the path after a NUL byte. Earlier releases find no such node, and so refuse the request.
+Bytes path_and_lock(const Guard& guard) {
+  Bytes bytes = guard.path;
+  if (!guard.lock) return bytes;
+  Encoder out(&bytes);
+  out.u8(0);
+  out.bytes(guard.lock->path);
+  out.boolean(guard.lock->exclusive);
+  out.fixed(guard.lock->generation.value);
+  return bytes;
+}
+
 Guard get_guard(Decoder& in) {
   Guard guard;
-  guard.path = in.string();
+  const BytesView both = in.bytes();
+  guard.path = both.substr(0, both.find('\0'));
+  if (guard.path.size() < both.size()) {
+    Decoder lock(both.substr(guard.path.size() + 1));
+    guard.lock = {.path = lock.string(), .exclusive = lock.boolean(), .generation = Zxid(lock.fixed<uint64_t>())};
+    if (!lock.done()) in.fault();
+  }
   guard.instance = Zxid(in.fixed<uint64_t>());
   guard.content = Zxid(in.fixed<uint64_t>());
   return guard;
@@ -397,7 +415,7 @@ void encode(const Request& request, Bytes* out) {
   }
   if (parts != 0) encoder.u8(parts);
   if (request.guard) {
-    encoder.bytes(request.guard->path);
+    encoder.bytes(path_and_lock(*request.guard));
     encoder.fixed(request.guard->instance.value);
     encoder.fixed(request.guard->content.value);
   }

@@ -187,9 +187,18 @@ using RequestBody =
 // What must hold, by the state as it will be, for a request to be looked at: its handle is that of one instance of a
 // node (CH-31), and a compare-and-swap of one content (CH-48).
 struct Guard {
-  std::string path;
-  Zxid instance;  // czxid of the node; refused with instance_gone
-  Zxid content;   // mzxid of the node, 0: any; refused with bad_version
+  // A sequencer that must be valid (CH-37); refused with lock_not_held.
+  struct Lock {
+    std::string path;
+    bool exclusive = true;
+    Zxid generation;
+    friend bool operator==(const Lock&, const Lock&) = default;
+  };
+
+  std::string path;  // empty: there is only the lock
+  Zxid instance;     // czxid of the node; refused with instance_gone
+  Zxid content;      // mzxid of the node, 0: any; refused with bad_version
+  std::optional<Lock> lock = {};
   friend bool operator==(const Guard&, const Guard&) = default;
 };
 

@@ -77,6 +77,7 @@ void Graph::add(const WaitLine& line) {
   std::optional<size_t> writer;  // the last one in the line so far
   std::vector<size_t> readers;   // behind it
   for (const WaitPlace& waiter : line.waiters) {
+    if (waiter.stands_by) continue;
     const size_t session = node_of(waiter.session);
     std::vector<size_t> before;
     if (waiter.shared ? by_writer : !by_nobody) {

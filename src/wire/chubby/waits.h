@@ -17,6 +17,7 @@ struct WaitPlace {
   bool shared = false;
   bool lost = false;       // of a holder: its lock-delay passes, so nobody waits for it for ever
   uint64_t gives_way = 0;  // of a waiter: its wait may be ended; the larger number, the sooner. 0: it may not
+  bool stands_by = false;  // of a waiter: its session continues meanwhile
 };
 struct WaitLine {
   std::string path;

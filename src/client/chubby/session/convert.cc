@@ -102,7 +102,8 @@ std::vector<LockInfo> locks_of(const wire::Locks& locks) {
       out.push_back({.session = SessionId(place.session()),
                      .handle = place.handle(),
                      .mode = place.shared() ? LockMode::shared : LockMode::exclusive,
-                     .lost = place.lost()});
+                     .lost = place.lost(),
+                     .stands_by = place.stands_by()});
     }
     return out;
   };

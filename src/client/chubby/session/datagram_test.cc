@@ -68,18 +68,19 @@ TEST_F(DatagramTest, CH_70_ALeaseCountsFromTheRequestThatItAnswers) {
   EXPECT_GT(client->lease_end(), sent + ScriptedReplica::kLease * 9 / 10);
 }
 
-TEST_F(DatagramTest, CH_71_OneEndsJeopardy) {
+TEST_F(DatagramTest, CH_71_NoneIsSentInJeopardyButALateAnswerEndsIt) {
   start_and_fall_silent();
   ASSERT_TRUE(in_jeopardy(Duration::seconds(20)));
-  replica.answers_datagrams = true;
-  ASSERT_TRUE(until([&] { return client->session_state() == SessionState::safe; }, Duration::seconds(2)));
+  const uint64_t sent = client->figures().datagrams_sent;
+  EXPECT_FALSE(until([&] { return client->figures().datagrams_sent > sent; }, Duration::seconds(2)));
+  replica.send_datagram(replica.lease_answer());
   settle();
   EXPECT_THAT(log, ElementsAre("jeopardy", "safe"));
 }
 
 TEST_F(DatagramTest, CH_98_WhatTheMasterDidNotGrantIsNotHeard) {
   start_and_fall_silent();
-  ASSERT_TRUE(asked(33)) << "as many as may be under way";
+  ASSERT_TRUE(in_jeopardy(Duration::seconds(20)));
   const Instant before = client->lease_end();
   const auto hear = [&](const std::function<void(wire::LeaseAnswer&)>& alter, BytesView password) {
     wire::LeaseAnswer answer = replica.lease_answer();

@@ -10,6 +10,7 @@ namespace {
 constexpr int64_t kPatienceGrowthMax = 4;  // times Options::connect_timeout
 constexpr int kHurriedTimeouts = 3;        // before the short timeout of a short lease grows
 constexpr Duration kPatienceMin = Duration::millis(100);
+constexpr Duration kDoubtfulConnect = Duration::millis(500);  // If it is too short, the client is only forwarded.
 
 }  // namespace
 
@@ -35,39 +36,50 @@ void Dialling::start() {
 
 void Dialling::connect() {
   const uint64_t attempt = ++attempt_;
-  timer_.arm(patience_, [this, attempt] {
+  attempt_began_ = clock_.now();
+  const env::Address to = locator_.next(user_.holds_lock());
+  const bool is_brief = locator_.may_be_behind_balancer() && balancer_patience_.value_or(patience_) < patience_;
+  timer_.arm(is_brief ? *balancer_patience_ : patience_, [this, attempt, is_brief] {
     user_.check_time();
+    if (attempt == attempt_) on_timeout(is_brief);
+  });
+  network_.resolve(to, options_.connect_timeout, alive_.guard([this, attempt](Result<std::vector<env::Address>> found) {
     if (attempt != attempt_) return;
+    if (!found) return go_on(found.error().message);
+    // A name with several addresses may stand for as many replicas (CH-14).
+    for (size_t i = found->size() - 1; i > 0; --i) {
+      std::swap((*found)[i], (*found)[static_cast<size_t>(random_.below(i + 1))]);
+    }
+    candidates_ = *std::move(found);
+    connect_to_candidate();
+  }));
+}
+
+void Dialling::on_timeout(bool was_brief) {
+  const bool is_early = ++timeouts_ <= kHurriedTimeouts;
+  if (was_brief) {
+    if (!is_early) balancer_patience_ = *balancer_patience_ * 3 / 2;
+  } else if (!is_early || patience_ >= options_.connect_timeout) {
     // A session is opened through the log, which may be slow.
     const Duration most = options_.connect_timeout * (link_ != nullptr ? kPatienceGrowthMax : 1);
-    const bool is_hurried = patience_ < options_.connect_timeout && ++timeouts_ <= kHurriedTimeouts;
-    if (!is_hurried) patience_ = std::max(patience_, std::min(patience_ * 2, most));
-    locator_.timed_out();
-    go_on("no answer to Hello");
-  });
-  network_.resolve(locator_.next(user_.holds_lock()), options_.connect_timeout,
-                   alive_.guard([this, attempt](Result<std::vector<env::Address>> found) {
-                     if (attempt != attempt_) return;
-                     if (!found) return go_on(found.error().message);
-                     // A name with several addresses may stand for as many replicas (CH-14).
-                     for (size_t i = found->size() - 1; i > 0; --i) {
-                       std::swap((*found)[i], (*found)[static_cast<size_t>(random_.below(i + 1))]);
-                     }
-                     candidates_ = *std::move(found);
-                     connect_to_candidate();
-                   }));
+    patience_ = std::max(patience_, std::min(patience_ * 2, most));
+  }
+  locator_.timed_out();
+  go_on("no answer to Hello");
 }
 
 void Dialling::connect_to_candidate() {
+  const bool is_doubtful = locator_.may_be_behind_balancer() && !locator_.is_configured(locator_.last());
+  const Duration timeout =
+      is_doubtful ? std::min(options_.connect_timeout, kDoubtfulConnect) : options_.connect_timeout;
   const env::Address to = std::move(candidates_.back());
   candidates_.pop_back();
-  network_.connect(to, options_.connect_timeout,
-                   alive_.guard([this, attempt = attempt_](Result<std::unique_ptr<env::Stream>> stream) {
-                     if (attempt != attempt_) return;
-                     if (!stream && !candidates_.empty()) return connect_to_candidate();
-                     user_.check_time();
-                     if (attempt == attempt_) on_stream(std::move(stream));
-                   }));
+  network_.connect(to, timeout, alive_.guard([this, attempt = attempt_](Result<std::unique_ptr<env::Stream>> stream) {
+    if (attempt != attempt_) return;
+    if (!stream && !candidates_.empty()) return connect_to_candidate();
+    user_.check_time();
+    if (attempt == attempt_) on_stream(std::move(stream));
+  }));
 }
 
 void Dialling::on_stream(Result<std::unique_ptr<env::Stream>> stream) {
@@ -89,6 +101,15 @@ void Dialling::welcomed(Duration lease) {
   timer_.cancel();
   timeouts_ = 0;
   patience_ = std::min(options_.connect_timeout, std::max(lease / 6, kPatienceMin));
+  balancer_patience_ = std::max({lease / 60, kPatienceMin, (clock_.now() - attempt_began_) * 3});
+}
+
+void Dialling::wait_again(Duration lease) {
+  attempt_began_ = clock_.now();
+  timer_.arm(std::max(lease, patience_), [this, attempt = attempt_] {
+    user_.check_time();
+    if (attempt == attempt_) on_timeout(/*was_brief=*/false);
+  });
 }
 
 void Dialling::go_on(const std::string& reason, Refusal refusal) {
@@ -103,6 +124,7 @@ void Dialling::go_on(const std::string& reason, Refusal refusal) {
 }
 
 void Dialling::stop() {
+  balancer_patience_.reset();
   timer_.cancel();
   drop_link();
 }

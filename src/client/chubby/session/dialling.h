@@ -4,6 +4,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -47,6 +48,8 @@ class Dialling {
   void stop();
   // Hello was answered, by the master. A short `lease` shortens the timeouts of the next search.
   void welcomed(Duration lease);
+  // A proxy has asked for Hello again on this connection, and may take up to a lease to answer.
+  void wait_again(Duration lease);
 
   // Null between connections.
   Link* link() const { return link_.get(); }
@@ -66,6 +69,7 @@ class Dialling {
  private:
   void connect();
   void connect_to_candidate();
+  void on_timeout(bool was_brief);
   void on_stream(Result<std::unique_ptr<env::Stream>> stream);
   void drop_link();
 
@@ -81,7 +85,11 @@ class Dialling {
   std::vector<env::Address> candidates_;  // of the attempt: addresses not tried yet
   std::shared_ptr<Link> link_;
   Duration patience_;  // with the answer to Hello: longer each time, until there is one
-  Timer timer_;        // the pause before an attempt, or the end of our patience with one
+  // A balancer sends connections to a dead replica until its checks notice. So a session is resumed with short
+  // attempts.
+  std::optional<Duration> balancer_patience_;
+  Instant attempt_began_;
+  Timer timer_;  // the pause before an attempt, or the end of our patience with one
   std::string last_failure_;
   size_t refused_ = 0;           // in a row
   size_t refused_for_good_ = 0;  // likewise

@@ -139,7 +139,8 @@ void KeepAlives::grant(Instant sent, Duration held, Duration lease) {
 void KeepAlives::arm_datagram_timer(Duration pause) {
   datagram_timer_.arm(std::max(pause, Duration{}), [this] {
     user_.check_time();
-    if (!lease_.granted()) return;
+    // A client that cannot hear the answers must not keep its session alive while it does no work.
+    if (!lease_.granted() || !lease_.runs(clock_.now())) return;
     datagrams_.ask();
     ++figures_.datagrams_sent;
     arm_datagram_timer(datagram_pause(length_));

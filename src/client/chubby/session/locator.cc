@@ -11,6 +11,7 @@ namespace {
 constexpr int64_t kPauseFirstMs = 50;
 constexpr int64_t kPauseMaxMs = 1'000;
 constexpr size_t kConfiguredOnlyRounds = 5;  // Their pauses last about a second, which outlasts an election.
+constexpr size_t kBalancerAttempts = 4;      // A balancer that has timed out may choose another replica next time.
 
 bool lists(const std::vector<env::Address>& addresses, const env::Address& address) {
   return std::ranges::find(addresses, address) != addresses.end();
@@ -35,7 +36,13 @@ bool Locator::is_configured(const env::Address& address) const {
   return lists(configured_, address);
 }
 
+bool Locator::may_be_behind_balancer() const {
+  const auto is_other = [this](const env::Address& address) { return !is_configured(address); };
+  return !reaches_members_ && !members_->relayed && std::ranges::any_of(members_->addresses, is_other);
+}
+
 env::Address Locator::next(bool may_bypass_proxy) {
+  if (last_.port != 0 && !is_configured(last_)) has_tried_direct_ = true;
   if (hint_) {
     last_ = *std::exchange(hint_, std::nullopt);
     return last_;
@@ -44,7 +51,7 @@ env::Address Locator::next(bool may_bypass_proxy) {
   hops_ = 0;
   ++attempts_;
   if (position_ >= order_.size()) position_ = 0;
-  if (configured_only_ > 0 && (unanswered_ == 0 || !is_configured(last_))) {
+  if (configured_only_ > 0 && (unanswered_ % kBalancerAttempts != kBalancerAttempts - 1 || !is_configured(last_))) {
     --configured_only_;
     while (!is_configured(order_[position_])) position_ = (position_ + 1) % order_.size();
   }
@@ -80,6 +87,7 @@ void Locator::named(env::Address master) {
 }
 
 void Locator::succeeded() {
+  has_tried_direct_ = true;
   attempts_ = 0;
   hops_ = 0;
   note_answer();

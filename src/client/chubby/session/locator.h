@@ -4,7 +4,7 @@
 // Invariants:
 //   M1  Configured addresses are never dropped. Learned ones may be unreachable behind NAT or a load balancer, so when
 //       one of them times out, a configured address is next. If no learned one has ever answered, the client then stays
-//       with the configured ones for some rounds, as long as they answer.
+//       with the configured ones for some rounds, unless they time out repeatedly, and asks them to forward it.
 //   M2  A learned address never leads to another cell. A configured one does only if no member of the known cell has
 //       answered for two rounds, as after a restore.
 #pragma once
@@ -52,6 +52,10 @@ class Locator {
   uint64_t cell_uid() const { return members_->cell_uid; }
   const env::Address& last() const { return last_; }
   bool is_configured(const env::Address& address) const;
+  // The members have other addresses than the configured ones, and none of those has ever answered.
+  bool may_be_behind_balancer() const;
+  // Whether the replica asked last should forward the client. A new client first tries the master's own address.
+  bool wants_forwarding() const { return may_be_behind_balancer() && is_configured(last_) && has_tried_direct_; }
 
  private:
   void update_order(bool may_bypass_proxy);
@@ -65,9 +69,10 @@ class Locator {
   Random random_;
   env::Address last_;
   std::optional<env::Address> hint_;
-  bool is_vouched_for_ = false;   // last_ is configured, or a member of the cell has named it
-  bool reaches_members_ = false;  // an address that is not configured has answered
-  size_t configured_only_ = 0;    // attempts that are left until the other addresses are tried again
+  bool is_vouched_for_ = false;    // last_ is configured, or a member of the cell has named it
+  bool reaches_members_ = false;   // an address that is not configured has answered
+  bool has_tried_direct_ = false;  // or has had a lease, which leaves no time for that
+  size_t configured_only_ = 0;     // attempts that are left until the other addresses are tried again
   size_t position_ = 0;
   size_t attempts_ = 0;    // of the rotation, since the last success
   size_t hops_ = 0;        // named ones, since the last attempt of the rotation

@@ -63,7 +63,18 @@ TEST_F(LocatorTest, ASilentMasterIsAskedLast) {
 
 TEST_F(LocatorTest, M1_UnreachableMembersAlternateWithTheLoadBalancer) {
   welcome(members("xyz"));
-  EXPECT_EQ(attempts(8, "xyz"), "axayazax");
+  EXPECT_EQ(attempts(12, "xyz"), "axayaaazaaax");
+}
+
+TEST_F(LocatorTest, M1_AClientAsksForForwardingOnlyAfterItHasFailedToReachTheMaster) {
+  locator.next();
+  locator.redirected(elsewhere(members("xyz"), "x"));
+  EXPECT_FALSE(locator.wants_forwarding());
+  EXPECT_EQ(attempts(2, "xyz"), "xa");
+  EXPECT_TRUE(locator.wants_forwarding());
+  while (attempts(1) == "a") continue;
+  locator.succeeded();
+  EXPECT_FALSE(locator.may_be_behind_balancer());
 }
 
 TEST_F(LocatorTest, M1_ALoadBalancerIsAskedAgainIfTheNamedMasterIsUnreachable) {

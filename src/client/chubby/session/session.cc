@@ -113,6 +113,8 @@ void Session::on_connected() {
   hello.set_no_cache(options_.cache_entries_max == 0);
   hello.set_cell_uid(dialling_.locator().cell_uid());
   hello.set_learns_members(true);
+  hello.set_forward(dialling_.locator().wants_forwarding());
+  hello.set_stays(true);
   for (const Credential& credential : options_.credentials) {
     wire::Credential& out = *hello.add_credentials();
     out.set_scheme(credential.scheme);
@@ -121,7 +123,8 @@ void Session::on_connected() {
   if (!options_.user.empty()) {
     wire::Credential& user = *hello.add_credentials();
     user.set_scheme("sasl");
-    user.set_secret(options_.user + ':' + options_.password);
+    user.set_secret(options_.user + ':' +
+                    (options_.current_password ? options_.current_password() : options_.password));
   }
   keep_alives_.on_hello();
   dialling_.link()->send(message);
@@ -189,7 +192,7 @@ void Session::check_time() {
 void Session::check_opening(Instant now) {
   const Duration waited = now - opening_since_;
   const bool in_vain = waited >= options_.first_contact && met_nobody();
-  if (!in_vain && waited < options_.grace) return;
+  if (!in_vain && waited < std::max(options_.grace, options_.first_contact)) return;
   finish(SessionState::none,
          {.code = CallCode::session_expired,
           .message = (in_vain ? "no server of the cell answers: " : "no master was found: ") + last_failure()});
@@ -199,7 +202,7 @@ void Session::arm_state_timer() {
   Instant at = keep_alives_.lease().end();
   if (state_ == SessionState::opening) {
     const Instant contact = opening_since_ + options_.first_contact;
-    at = opening_since_ + options_.grace;
+    at = opening_since_ + std::max(options_.grace, options_.first_contact);
     if (clock_.now() < contact) at = std::min(at, contact);
   }
   if (state_ == SessionState::jeopardy) at = keep_alives_.lease().grace_end();
@@ -238,7 +241,8 @@ void Session::on_idle_timer() {
   end(options_.grace, [] {});
 }
 
-void Session::finish(SessionState state, const CallError& why) {
+void Session::finish(SessionState state, const CallError& why, bool is_refusal) {
+  was_refused_ = is_refusal;
   for (Timer* timer : {&state_timer_, &idle_timer_, &end_timer_}) timer->cancel();
   forget_connection();
   dialling_.stop();

@@ -88,6 +88,7 @@ class Session final : DiallingUser, KeepAlivesUser {
   bool finds_no_listener() const { return dialling_.finds_no_listener(); }
   const env::Address& replica() const { return dialling_.replica(); }
   const std::string& last_failure() const { return dialling_.last_failure(); }
+  bool was_refused() const { return was_refused_; }
   Refusal refusal() const { return dialling_.refusal(); }
 
  private:
@@ -109,6 +110,7 @@ class Session final : DiallingUser, KeepAlivesUser {
 
   void on_elsewhere(const wire::Elsewhere& message);
   void on_welcome(const wire::Welcome& message);
+  void on_again();
   void on_session_over(const wire::SessionOver& message);
   void on_keep_alive(const wire::KeepAliveReply& message);
   void on_reply(const wire::Reply& message, const wire::LongDirectory& directory);
@@ -122,7 +124,7 @@ class Session final : DiallingUser, KeepAlivesUser {
   void lose_connection(const std::string& reason, Refusal refusal = Refusal::none);
   void violated(const std::string& what);
   void forget_connection();
-  void finish(SessionState state, const CallError& why);
+  void finish(SessionState state, const CallError& why, bool is_refusal = false);
   void arm_state_timer();
   void arm_idle_timer();
   void on_idle_timer();
@@ -147,6 +149,7 @@ class Session final : DiallingUser, KeepAlivesUser {
   Bytes password_;
   std::string cell_;
   uint64_t epoch_ = 0;
+  bool was_refused_ = false;
   Dialling dialling_;
   KeepAlives keep_alives_;
 

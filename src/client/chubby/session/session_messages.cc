@@ -38,9 +38,19 @@ void Session::on_message(const wire::ServerMessage& message, const wire::LongDir
     case wire::ServerMessage::kMembers:
       if (welcomed()) dialling_.locator().learn(message.members());
       break;
+    case wire::ServerMessage::kAgain:
+      return welcomed() ? on_again()
+                        : violated("the server asked for a new handshake before it had answered the first");
     case wire::ServerMessage::BODY_NOT_SET:
       break;
   }
+}
+
+void Session::on_again() {
+  CONCLAVE_PROBE("chubby-client.hello-again");
+  forget_connection();
+  dialling_.wait_again(keep_alives_.length());
+  on_connected();
 }
 
 void Session::on_elsewhere(const wire::Elsewhere& message) {
@@ -55,7 +65,7 @@ void Session::on_session_over(const wire::SessionOver& message) {
   dialling_.note_failure(message.reason());
   const bool opened = state_ != SessionState::opening && !ending_;
   finish(opened ? SessionState::expired : SessionState::none,
-         {.code = CallCode::session_expired, .message = message.reason()});
+         {.code = CallCode::session_expired, .message = message.reason()}, /*is_refusal=*/session_ == SessionId());
 }
 
 void Session::on_welcome(const wire::Welcome& message) {

@@ -63,12 +63,33 @@ TEST_F(EphemeralTest, CH_23_AnyoneMayDeleteIt) {
   EXPECT_TRUE(exists("/e")) << "it is another instance";
 }
 
-TEST_F(EphemeralTest, CH_77_NotDuringTheFirstMinuteOfAMaster) {
-  make(*one, 1, "/e");
-  one->close(1);
+TEST_F(EphemeralTest, CH_77_InItsFirstMinuteAMasterDeletesOnlyWhatWasCreatedUnderIt) {
+  const wire::Handle earlier = make(*one, 1, "/e").opened().handle();
+  fail_over();
+  expire(*two);
+  TestClient again = come_back(*one);
+  again.reopen({earlier});
+  make(again, 2, "/new");
+  again.close(1);
+  again.close(2);
   executor.run();
+  EXPECT_FALSE(exists("/new"));
   EXPECT_TRUE(exists("/e")) << "somebody else may have it open, and not have said so yet";
-  past_the_first_minute();
+  advance(Duration::seconds(61));
+  EXPECT_FALSE(exists("/e"));
+}
+
+TEST_F(EphemeralTest, ALockFileStaysUntilItsLockDelayHasPassed) {
+  wire::Call made = TestClient::open_call(1, "/e", kWrite, wire::Open::MUST);
+  made.mutable_open()->set_ephemeral(true);
+  made.mutable_open()->set_lock_delay_ms(5'000);
+  one->call(made);
+  ASSERT_EQ(one->acquire(1).code(), wire::OK);
+  expire(*one);
+  EXPECT_TRUE(exists("/e"));
+  replica.apply(state::EndLockDelayRequest{.path = "/e", .session = SessionId(one->session), .handle = 1}, {},
+                state::super_identities());
+  executor.run();
   EXPECT_FALSE(exists("/e"));
 }
 

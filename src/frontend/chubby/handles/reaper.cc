@@ -1,5 +1,6 @@
 #include "frontend/chubby/handles/reaper.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "frontend/chubby/costs.h"
@@ -42,8 +43,18 @@ env::Progress Reaper::review_all(Budget& budget) {
   return env::Progress::done;
 }
 
+void Reaper::review(const std::string& path) {
+  const auto node = replica_.state().get(path, state::super_identities());
+  if (node && state::lives_while_open(node->kind)) review(path, node->stat.czxid);
+}
+
 void Reaper::review(const std::string& path, Zxid instance) {
-  if (!reaps_ || handles_.is_open(path, instance) || reaping_.contains(path)) return;
+  const bool knows_all_handles = instance.epoch() == epoch_;
+  if ((!reaps_ && !knows_all_handles) || handles_.is_open(path, instance) || reaping_.contains(path)) return;
+  // Deleting the file would end a lock-delay, or take the lock from a holder that has not presented its handle yet.
+  const auto is_needed = [&](const state::LockPlace& place) { return place.lost || !knows_all_handles; };
+  const state::Lock* const lock = replica_.state().lock(path);
+  if (lock != nullptr && std::ranges::any_of(lock->places(), is_needed)) return;
   reaping_[path];
   replica_.submit({.session = SessionId(),
                    .identities = state::super_identities(),

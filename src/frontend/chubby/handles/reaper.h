@@ -26,6 +26,8 @@ class Reaper {
   void on_tick(Instant now);
   // The last handle on this node may be gone.
   void review(const std::string& path, Zxid instance);
+  // The lock or the last child of this node may be gone. It can be of any kind.
+  void review(const std::string& path);
 
   // Is the deletion of a node of that name on its way?
   bool is_reaping(const std::string& path) const { return reaping_.contains(path); }

@@ -64,7 +64,8 @@ void LockQueue::set_gives_way(Waiter& waiter, uint64_t number) {
   if (std::exchange(waiter.gives_way, number) != 0 && --giving_way_.at(session) == 0) giving_way_.erase(session);
 }
 
-uint64_t LockQueue::wait(std::string_view path, LockHolder holder, LockMode mode, uint64_t call, bool gives_way) {
+uint64_t LockQueue::wait(std::string_view path, LockHolder holder, LockMode mode, uint64_t call, bool gives_way,
+                         bool stands_by) {
   return change(path, [&](Line& line) {
     const auto [place, is_new] = places_.try_emplace(Place(holder, path));
     if (is_new) {
@@ -75,6 +76,7 @@ uint64_t LockQueue::wait(std::string_view path, LockHolder holder, LockMode mode
     const uint64_t before = waiter.unanswered();
     set_call(path, waiter, call);
     waiter.mode = mode;
+    waiter.stands_by = stands_by;
     waiter.offered = false;
     if (!gives_way || waiter.gives_way == 0) set_gives_way(waiter, gives_way ? ++came_ : 0);
     return before;

@@ -32,6 +32,7 @@ struct Waiter {
   uint64_t call = 0;       // that is answered when it is offered the lock; then the one by which it takes it
   uint64_t arrival = 0;    // counts the waiters of all locks
   uint64_t gives_way = 0;  // to a deadlock: the larger number is that of who came later. 0: it does not
+  bool stands_by = false;  // in an election
   bool offered = false;
   Instant until{0};  // valid once offered
   // 0: none.
@@ -61,7 +62,7 @@ class LockQueue {
 
   // Waits, or waits again in its old place. Gives the call that it waited with before, 0: none.
   uint64_t wait(std::string_view path, state::LockHolder holder, state::LockMode mode, uint64_t call,
-                bool gives_way = false);
+                bool gives_way = false, bool stands_by = false);
   // It has the lock, or gives up. Gives the call that it waits with, 0: none.
   uint64_t leave(std::string_view path, state::LockHolder holder);
   // Removes the entry of the session that waits with this call, was offered the lock by it or takes it by it. Returns

@@ -91,7 +91,9 @@ void Locks::await(const AskedPtr& asked) {
   }
   const LockHolder holder{asked->session, (*handle)->number};
   const LockMode mode = await.shared() ? LockMode::shared : LockMode::exclusive;
-  if (const uint64_t before = queue_.wait(path, holder, mode, asked->call.number(), await.gives_way()); before != 0) {
+  if (const uint64_t before =
+          queue_.wait(path, holder, mode, asked->call.number(), await.gives_way(), await.stands_by());
+      before != 0) {
     replies_.answer(asked->session, before, wire::CANCELLED);
   }
   conflicts_.tell_holders(path, holder);
@@ -249,7 +251,8 @@ std::vector<wire::WaitLine> Locks::who_waits(const std::set<std::string_view>& p
     for (const Waiter& waiter : *queue_.waiting(path)) {
       at.waiters.push_back({.session = waiter.holder.session,
                             .shared = waiter.mode == LockMode::shared,
-                            .gives_way = waiter.offered ? 0 : waiter.gives_way});
+                            .gives_way = waiter.offered ? 0 : waiter.gives_way,
+                            .stands_by = waiter.stands_by});
     }
   }
   return out;
@@ -299,7 +302,11 @@ void Locks::answer_list(const Asked& asked) {
         put(*entry.add_holders(), place.holder, place.mode, place.lost);
       }
       if (waiting == nullptr) continue;
-      for (const Waiter& waiter : *waiting) put(*entry.add_waiters(), waiter.holder, waiter.mode, false);
+      for (const Waiter& waiter : *waiting) {
+        wire::Locks::Lock::Place& place = *entry.add_waiters();
+        put(place, waiter.holder, waiter.mode, false);
+        place.set_stands_by(waiter.stands_by);
+      }
     }
     if (next != locks.end()) from = next->first;
     return next == locks.end();

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/probe.h"
+#include "wire/chubby/sequencer.h"
 
 namespace conclave::frontend::chubby {
 
@@ -34,6 +35,11 @@ state::Request Requests::request_of(const Asked& asked, state::RequestBody body)
 void Requests::propose(const AskedPtr& asked, state::RequestBody body, std::optional<state::Guard> guard, Done done) {
   state::Request request = request_of(*asked, std::move(body));
   request.guard = std::move(guard);
+  if (const std::string& text = asked->call.sequencer(); !text.empty()) {
+    const auto sequencer = Sequencer::parse(text).value_or(Sequencer{.path = "/"});  // never valid
+    if (!request.guard) request.guard.emplace();
+    request.guard->lock = {sequencer.path, sequencer.exclusive, Zxid(sequencer.generation)};
+  }
   if (!decides(request)) {
     request.call = {.number = asked->call.number(), .answered_below = asked->call.answered_below()};
   }

@@ -21,6 +21,8 @@ class CellSession {
   virtual chubby::LockService& service() = 0;
   // The cell does not end the session before this, by our clock, if it hears nothing more.
   virtual Instant lease_end() const = 0;
+  // Whether the cell has refused to open the session, for example for its login.
+  virtual bool was_refused() const { return false; }
   // In order: its locks are free at once. Calls `done` when the cell knows, or does not answer for a while.
   virtual void end(Task done) = 0;
 };

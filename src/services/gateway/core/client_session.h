@@ -18,6 +18,7 @@ class ClientSession final : public CellSession {
 
   chubby::LockService& service() override { return client_; }
   Instant lease_end() const override { return client_.lease_end(); }
+  bool was_refused() const override { return client_.was_refused(); }
   void end(Task done) override { client_.end(kEndPatience, std::move(done)); }
 
  private:

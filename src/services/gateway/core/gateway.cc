@@ -144,7 +144,8 @@ void Gateway::open_session(ClientStream& stream, const api::Begin& begin) {
     const auto at = sessions_.find(number);
     if (at == sessions_.end()) return;
     if (!outcome) {
-      let_go(number, {.code = api::CELL_UNREACHABLE, .message = outcome.error().message});
+      let_go(number, {.code = at->second->cell().was_refused() ? api::PERMISSION_DENIED : api::CELL_UNREACHABLE,
+                      .message = outcome.error().message});
       return;
     }
     at->second->opened = true;

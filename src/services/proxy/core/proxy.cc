@@ -9,6 +9,7 @@
 #include "services/proxy/core/cachers.h"
 #include "services/proxy/core/calls.h"
 #include "services/proxy/core/framed_stream.h"
+#include "services/proxy/core/handshake_window.h"
 #include "services/proxy/core/leases.h"
 #include "services/proxy/core/shared_cache.h"
 
@@ -18,7 +19,7 @@ namespace {
 constexpr Duration kTick = Duration::millis(100);
 // Clients wait so long for a new master. They give up on a Hello after two seconds.
 constexpr Duration kElection = Duration::millis(1'500);
-// Clients of the former link that are sent on in each tick, and one more for each client that is welcomed.
+// While no handshake waits, so many stranded clients are sent on in each tick, and one for each that is welcomed.
 constexpr size_t kStrandedEachTick = 100;
 
 }  // namespace
@@ -32,10 +33,12 @@ class Proxy::Client final : private env::ClientHoldings, public FramedStream {
         proxy_(proxy) {}
 
   const uint64_t number;
-  const Instant opened;
+  Instant opened;                              // or recalled
   std::unique_ptr<wire::ClientMessage> hello;  // until it is answered
   bool greeted = false;                        // its Hello has come
   bool welcomed = false;
+  bool stays = false;
+  bool is_recalled = false;  // it was sent Again, and is not welcomed yet
   uint32_t lease_ms = 0;
   std::optional<uint32_t> members_version;  // that it has; nothing: it does not follow changes
   ClientId id = 0;                          // 0: the master does not know of it, or no longer
@@ -59,6 +62,7 @@ struct Proxy::Relaying {
 
   absl::btree_map<ClientId, Client*> clients;
   ClientId last_id = 0;
+  HandshakeWindow handshakes;
   SharedCache cache;
   Cachers cachers;
   Leases leases;
@@ -136,30 +140,57 @@ void Proxy::tick() {
     expel(*client->second, "timed out waiting for the client's Hello message");
   }
   if (relaying_ != nullptr) {
-    send_stranded_elsewhere(kStrandedEachTick);
-    return relaying_->calls.on_tick();
+    relaying_->handshakes.forget_slow_ones(now);
+    if (waiting_.empty() && relaying_->handshakes.has_room()) send_stranded_elsewhere(kStrandedEachTick);
+    relaying_->calls.on_tick();
   }
-  if (has_given_up()) job_.run_now();
+  if (!waiting_.empty() || !returning_.empty() || !stranded_.empty()) job_.run_now();
 }
 
-// Returns whether clients no longer wait for a link.
-bool Proxy::has_given_up() const {
-  return relaying_ == nullptr && (clock_.now() - unlinked_since_ >= kElection || uplink_.refusing_master());
+// Returns whether a client no longer waits for a link. One that was recalled has a third of its lease for that.
+bool Proxy::has_given_up(uint32_t lease_ms) const {
+  const Duration patience = std::max(kElection, Duration::millis(lease_ms) / 3);
+  return relaying_ == nullptr && (clock_.now() - unlinked_since_ >= patience || uplink_.refusing_master());
+}
+
+// New sessions go last, because they have no lease to lose. Of the others the latest goes first: in a long queue, the
+// earliest are about to give up, and the master's work for them would be wasted.
+void Proxy::add_waiting(const Client& client) {
+  client.hello->hello().session() == 0 ? waiting_.push_front(client.number) : waiting_.push_back(client.number);
+}
+
+// Returns a client whose Hello can be answered now. New connections give up sooner, but must not starve the others.
+std::optional<uint64_t> Proxy::next_waiting() {
+  const auto is_due = [this](uint32_t lease_ms) {
+    return relaying_ != nullptr ? relaying_->handshakes.has_room() : has_given_up(lease_ms);
+  };
+  const bool is_turn_of_new = relaying_ == nullptr || relaying_->last_id % 2 == 0 || returning_.empty();
+  if (!waiting_.empty() && is_turn_of_new && is_due(0)) {
+    const uint64_t number = waiting_.back();
+    waiting_.pop_back();
+    return number;
+  }
+  if (returning_.empty() || !is_due(returning_.begin()->first)) return std::nullopt;
+  return returning_.extract(returning_.begin()).value().second;
 }
 
 env::Progress Proxy::answer_waiting(Budget& budget) {
+  for (; !to_recall_.empty(); to_recall_.pop_front(), budget.spend(kSendCost)) {
+    if (budget.is_spent()) return env::Progress::more;
+    if (const auto client = clients_.find(to_recall_.front()); client != clients_.end()) recall(*client->second);
+  }
   for (; !stranded_.empty() && has_given_up(); budget.spend(2 * kSendCost)) {
     if (budget.is_spent()) return env::Progress::more;
     send_stranded_elsewhere(1);
   }
-  for (; !waiting_.empty() && (relaying_ != nullptr || has_given_up()); budget.spend(kSendCost)) {
-    if (budget.is_spent()) return env::Progress::more;
-    const auto client = clients_.find(waiting_.front());
-    waiting_.pop_front();
+  for (; !budget.is_spent(); budget.spend(kSendCost)) {
+    const auto number = next_waiting();
+    if (!number) return env::Progress::done;
+    const auto client = clients_.find(*number);
     if (client == clients_.end() || !client->second->is_open()) continue;
     relaying_ != nullptr ? introduce(*client->second) : turn_away(*client->second);
   }
-  return env::Progress::done;
+  return env::Progress::more;
 }
 
 // --- clients speak
@@ -178,6 +209,7 @@ void Proxy::accept(std::unique_ptr<env::Stream> stream) {
 void Proxy::on_message(Client& client, BytesView bytes) {
   auto message = wire::decode_client_message(bytes);
   if (!message) return expel(client, message.error().message);
+  if (client.is_recalled && !client.greeted && !message->has_hello()) return;  // It was sent before Again arrived.
   if (message->has_hello() ? client.greeted : !client.welcomed) {
     return expel(client, "the client repeated the Hello handshake, or sent a request before the handshake completed");
   }
@@ -195,14 +227,29 @@ void Proxy::on_hello(Client& client, wire::ClientMessage message) {
   client.greeted = true;
   client.stream().keep();
   client.hello = std::make_unique<wire::ClientMessage>(std::move(message));
-  if (relaying_ != nullptr) return introduce(client);
-  if (has_given_up()) return turn_away(client);
-  waiting_.push_back(client.number);
+  client.stays = client.hello->hello().stays();
+  if (client.is_recalled) {
+    returning_.emplace(client.lease_ms, client.number);
+  } else {
+    add_waiting(client);
+  }
+  job_.run_now();
+}
+
+void Proxy::recall(Client& client) {
+  wire::ServerMessage message;
+  message.mutable_again();
+  client.write(wire::frame_of(message));
+  client.is_recalled = true;
+  client.greeted = client.welcomed = false;
+  client.opened = clock_.now();
+  newcomers_.push_back(client.number);
 }
 
 void Proxy::introduce(Client& client) {
   client.id = ++relaying_->last_id;
   relaying_->clients.emplace(client.id, &client);
+  relaying_->handshakes.begin(client.id, clock_.now());
   const env::Stream& stream = client.stream();
   wire::FromProxy message;
   wire::Accepted& accepted = *message.mutable_accepted();
@@ -305,10 +352,17 @@ void Proxy::on_unlinked() {
   by_lease.reserve(former->clients.size());
   for (const auto& [id, client] : former->clients) {
     client->id = 0;
-    by_lease.emplace_back(client->lease_ms, client->number);
+    if (!client->welcomed) {
+      add_waiting(*client);  // The next master gets its Hello.
+    } else if (client->stays) {
+      to_recall_.push_back(client->number);
+    } else {
+      by_lease.emplace_back(client->lease_ms, client->number);
+    }
   }
   std::ranges::sort(by_lease);
   for (const auto& [lease_ms, number] : by_lease) stranded_.push_back(number);
+  job_.wake();
 }
 
 Result<> Proxy::on_master(wire::FromMaster message) {
@@ -357,7 +411,10 @@ Result<> Proxy::on_relayed(ClientId id, Bytes frame) {
   client.lease_ms = message->welcome().lease_ms();
   uplink_.serve_lease(Duration::millis(client.lease_ms));
   ++figures_.sessions;
-  send_stranded_elsewhere(1);
+  client.is_recalled = false;
+  relaying_->handshakes.end(id, clock_.now());
+  if (waiting_.empty()) send_stranded_elsewhere(1);
+  if (!waiting_.empty() || !returning_.empty()) job_.wake();
   relaying_->leases.welcomed(id, message->welcome());
   if (client.hello->hello().learns_members()) client.members_version = uplink_.members_version();
   relaying_->calls.welcomed(id, std::exchange(client.hello, nullptr)->hello());
@@ -384,6 +441,8 @@ void Proxy::disconnect(ClientId id) {
   if (known.empty()) return;
   known.mapped()->id = 0;
   known.mapped()->finish();
+  relaying_->handshakes.end(id, clock_.now());
+  if (!waiting_.empty() || !returning_.empty()) job_.wake();
   relaying_->leases.forget(id);
   relaying_->calls.forget(id);
 }

@@ -3,19 +3,21 @@
 //   Proxy proxy({clock, executor, network, entropy}, settings);
 //   if (auto listening = proxy.listen(network); !listening) ...
 //
-// All that it knows belongs to one link to the master. When the link ends its clients are disconnected, and come back
-// with their sessions, here or elsewhere. That happens when there is a new link, or none in time, and at the pace at
-// which they come back: all at once they would keep the proxy from finding the master, and each other from an answer.
+// All that it knows belongs to one link to the master. When the link ends, it asks its clients to say Hello again, and
+// resumes their sessions as fast as the next master takes them. Clients of earlier releases do not understand that, and
+// are disconnected instead, at the pace at which they come back.
 #pragma once
 
 #include <cstdint>
 #include <deque>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "absl/container/btree_map.h"
+#include "absl/container/btree_set.h"
 #include "base/alive.h"
 #include "base/work/log_limit.h"
 #include "client/chubby/session/timer.h"
@@ -75,6 +77,7 @@ class Proxy final : Ports, UplinkUser {
   void introduce(Client& client);
   void send_elsewhere(Client& client, std::string reason);
   void turn_away(Client& client);
+  void recall(Client& client);
   void send_stranded_elsewhere(size_t most);
   void expel(Client& client, const std::string& reason);
 
@@ -85,7 +88,9 @@ class Proxy final : Ports, UplinkUser {
   void tell_dropped(const std::string& path);
 
   void tick();
-  bool has_given_up() const;
+  bool has_given_up(uint32_t lease_ms = 0) const;
+  void add_waiting(const Client& client);
+  std::optional<uint64_t> next_waiting();
   env::Progress answer_waiting(Budget& budget);
 
   const env::Clock& clock_;
@@ -98,8 +103,10 @@ class Proxy final : Ports, UplinkUser {
   std::vector<std::unique_ptr<env::DatagramSocket>> sockets_;
   absl::btree_map<uint64_t, std::unique_ptr<Client>> clients_;  // by the order in which they connected
   std::deque<uint64_t> newcomers_;                              // whose time for Hello is not over
-  std::deque<uint64_t> waiting_;                                // for a link
-  std::deque<uint64_t> stranded_;                               // of a link that has ended, and not told yet
+  std::deque<uint64_t> waiting_;                                // for a link, or for room in its window
+  absl::btree_set<std::pair<uint32_t, uint64_t>> returning_;    // likewise, after Again; the shortest lease goes first
+  std::deque<uint64_t> to_recall_;                              // of a link that has ended, and not sent Again yet
+  std::deque<uint64_t> stranded_;                               // likewise, but they must reconnect
   std::vector<uint64_t> ended_;                                 // to be destroyed
   uint64_t last_number_ = 0;
   std::unique_ptr<Relaying> relaying_;  // null: there is no link

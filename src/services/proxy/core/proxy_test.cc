@@ -289,6 +289,47 @@ TEST_F(ProxyTest, ClientsOfTheFormerLinkAreSentOnAtThePaceAtWhichClientsComeBack
   EXPECT_EQ(sent_on(), 250);
 }
 
+TEST_F(ProxyTest, ClientsThatStayAreResumedOnTheirConnectionsAsFastAsTheMasterAnswers) {
+  clients_stay = true;
+  link();
+  std::vector<Peer> peers(200);
+  for (Peer& peer : peers) peer = client();
+  hang_up(*cell.pipe);
+  for (Peer& peer : peers) {
+    ASSERT_THAT(told(peer), ElementsAre("again"));
+    read(peer);  // It was on its way.
+    say_hello(peer);
+  }
+  hang_up(*peers[150].pipe);
+  peers.erase(peers.begin() + 150);
+  executor.advance(Duration::millis(1'900));
+  last_id = 0;
+  link();
+  const auto hellos = [&] { return std::ranges::count(heard(), "accepted 10.0.0.1"); };
+  EXPECT_EQ(hellos(), 64);
+  executor.advance(Duration::millis(500));
+  for (size_t i = 0; i < 64; ++i) welcome(peers[i]);
+  EXPECT_LT(hellos(), 64) << "the window shrinks while the master is slow";
+  for (size_t i = 64; i < peers.size(); ++i) welcome(peers[i]);
+  EXPECT_EQ(proxy->figures().sessions, 200 + 199);
+  EXPECT_EQ(proxy->figures().turned_away, 0);
+  keep_alive(peers.back());
+  renew();
+  EXPECT_THAT(told(peers.back()), ElementsAre("lease"));
+}
+
+TEST_F(ProxyTest, AClientThatStaysIsSentOnAfterAThirdOfItsLeaseWithoutAMaster) {
+  clients_stay = true;
+  link();
+  Peer peer = client();
+  hang_up(*cell.pipe);
+  say_hello(peer);
+  executor.advance(kLease / 3 - Duration::millis(200));
+  EXPECT_THAT(told(peer), ElementsAre("again"));
+  executor.advance(Duration::millis(400));
+  EXPECT_THAT(told(peer), ElementsAre(HasSubstr("not connected to a master")));
+}
+
 TEST_F(ProxyTest, ASilentMasterIsGivenUpAndClientsAreToldWhy) {
   link();
   Peer peer = client();

@@ -102,6 +102,7 @@ void Uplink::say_hello(std::unique_ptr<env::Stream> stream) {
   hello.set_cell(settings_.cell);
   hello.set_cell_uid(locator_.cell_uid());
   hello.set_learns_members(true);
+  hello.set_forward(locator_.wants_forwarding());
   wire::Credential& mark = *hello.add_credentials();
   mark.set_scheme(std::string(wire::kProxyScheme));
   mark.set_secret(std::string(wire::kRelayVersion));

@@ -65,8 +65,9 @@ void LockCrowd::start(uint32_t number) {
   if (host(number).running()) return;
   if (host(number).lives() > 0) return host(number).restart();
   host(number).boot([this, number](const env::World& env) {
-    return std::make_shared<LockProgram>(env, plan_, servers_of(number), number, host(number).lives(), oracles_,
-                                         world_.scheduler());
+    const bool is_behind_balancer = proxies_.size() == 0 && number % 4 == 2;
+    return std::make_shared<LockProgram>(env, plan_, servers_of(number), is_behind_balancer, number,
+                                         host(number).lives(), oracles_, world_.scheduler());
   });
 }
 

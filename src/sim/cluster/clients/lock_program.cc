@@ -29,20 +29,24 @@ bool is_unknown(const chubby::CallError& error) {
 
 }  // namespace
 
-LockProgram::LockProgram(const env::World& world, const Plan& plan, std::vector<env::Address> replicas, uint32_t number,
-                         uint64_t life, LockOracles& oracles, const Scheduler& scheduler)
+LockProgram::LockProgram(const env::World& world, const Plan& plan, std::vector<env::Address> replicas,
+                         bool is_behind_balancer, uint32_t number, uint64_t life, LockOracles& oracles,
+                         const Scheduler& scheduler)
     : world_(world),
       plan_(plan),
       number_(number),
       oracles_(oracles),
       scheduler_(scheduler),
-      random_(seed_of("lock client", plan, number, life)) {
+      random_(seed_of("lock client", plan, number, life)),
+      balancer_(world, replicas, random_) {
+  if (is_behind_balancer) replicas = {Balancer::address()};
+  env::Network& network = is_behind_balancer ? balancer_ : world_.network;
   chubby::Options options{.replicas = std::move(replicas), .grace = plan.lock_grace};
   options.cache_locks = random_.chance(1, 4);
   options.cache_entries_max = random_.chance(1, 4) ? 2 * random_.below(2) : options.cache_entries_max;
   if (random_.chance(1, 4)) options.ttl = std::min(plan.lock_lease, Duration::seconds(2));
-  client_ = std::make_unique<chubby::Client>(world_.clock, world_.executor, world_.network, world_.entropy,
-                                             std::move(options));
+  client_ =
+      std::make_unique<chubby::Client>(world_.clock, world_.executor, network, world_.entropy, std::move(options));
   client_->on_session([this](chubby::SessionEvent event) { on_session(event); });
   pause_then_act();
 }

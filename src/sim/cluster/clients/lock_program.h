@@ -12,6 +12,7 @@
 #include "base/random.h"
 #include "client/chubby/client.h"
 #include "env/world.h"
+#include "sim/cluster/clients/balancer.h"
 #include "sim/cluster/clients/lock_oracles.h"
 #include "sim/cluster/plan/plan.h"
 #include "sim/world/scheduler.h"
@@ -23,8 +24,8 @@ class LockProgram {
   // All that these clients make is in here.
   static constexpr std::string_view kDirectory = "/svc";
 
-  LockProgram(const env::World& world, const Plan& plan, std::vector<env::Address> replicas, uint32_t number,
-              uint64_t life, LockOracles& oracles, const Scheduler& scheduler);
+  LockProgram(const env::World& world, const Plan& plan, std::vector<env::Address> replicas, bool is_behind_balancer,
+              uint32_t number, uint64_t life, LockOracles& oracles, const Scheduler& scheduler);
   ~LockProgram();
 
   // Begins nothing more.
@@ -74,6 +75,7 @@ class LockProgram {
   LockOracles& oracles_;
   const Scheduler& scheduler_;
   Random random_;
+  Balancer balancer_;
   std::unique_ptr<chubby::Client> client_;
   std::map<std::string, Handle> readers_;  // open for reading
   uint64_t session_ = 1;                   // counts them: what belongs to an expired one is dropped

@@ -119,6 +119,13 @@ struct Evaluator::Impl {
   // CH-31, CH-48.
   Code check(const Guard& guard) const {
     NodeState scratch;
+    if (guard.lock) {
+      const NodeState* const locked = overlay.find(guard.lock->path, &scratch);
+      const LockMode mode = guard.lock->exclusive ? LockMode::exclusive : LockMode::shared;
+      if (locked == nullptr || locked->lock == nullptr || !locked->lock->confirms(mode, guard.lock->generation))
+        return Code::lock_not_held;
+      if (guard.path.empty()) return Code::ok;
+    }
     const NodeState* node = overlay.find(guard.path, &scratch);
     if (node == nullptr || node->czxid != guard.instance) return Code::instance_gone;
     return guard.content == Zxid() || guard.content == node->mzxid ? Code::ok : Code::bad_version;

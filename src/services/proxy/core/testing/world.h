@@ -123,13 +123,21 @@ class ProxyTest : public testing::Test {
   // --- clients
   Peer greeting() {
     Peer peer{.pipe = network.connect({"10.0.0.1", 40'000})};
+    say_hello(peer);
+    return peer;
+  }
+  void say_hello(const Peer& peer) {
     wire::ClientMessage message;
     message.mutable_hello()->set_protocol(wire::kProtocol);
+    message.mutable_hello()->set_stays(clients_stay);
     give(*peer.pipe, message);
-    return peer;
   }
   Peer welcomed(const std::string& identity = "ip:10.0.0.1") {
     Peer peer = greeting();
+    welcome(peer, identity);
+    return peer;
+  }
+  void welcome(Peer& peer, const std::string& identity = "ip:10.0.0.1") {
     peer.id = ++last_id;
     wire::ServerMessage message;
     message.mutable_welcome()->set_session(static_cast<int64_t>(peer.id));
@@ -141,7 +149,6 @@ class ProxyTest : public testing::Test {
     identified.mutable_identified()->add_identities(identity);
     give(*cell.pipe, identified);
     told(peer);
-    return peer;
   }
   // It has a lease, a KeepAlive that waits, and /f open as handle 1.
   Peer client(const std::string& identity = "ip:10.0.0.1", uint64_t instance = kInstance) {
@@ -196,6 +203,7 @@ class ProxyTest : public testing::Test {
     Texts out;
     for (const Bytes& bytes : take_messages(*peer.pipe)) {
       const wire::ServerMessage message = wire::decode_server_message(bytes).value();
+      if (message.has_again()) out.emplace_back("again");
       if (message.has_reply()) out.push_back(message.reply().contents().contents());
       if (const wire::Elsewhere& to = message.elsewhere(); message.has_elsewhere()) {
         out.push_back(fmt::format("elsewhere '{}': {}", to.master_host(), to.reason()));
@@ -220,6 +228,7 @@ class ProxyTest : public testing::Test {
   std::optional<Proxy> proxy;
   std::vector<wire::Renew> renews;
   ClientId last_id = 0;
+  bool clients_stay = false;
 };
 
 }  // namespace conclave::proxy
