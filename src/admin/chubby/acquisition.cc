@@ -2,11 +2,13 @@
 
 #include <algorithm>
 #include <fmt/format.h>
+#include <unistd.h>
 #include <utility>
 
 #include "admin/chubby/parents.h"
 #include "admin/chubby/primary.h"
 #include "admin/chubby/text.h"
+#include "base/printing/printable.h"
 #include "client/chubby/names.h"
 
 namespace conclave::cli {
@@ -70,7 +72,7 @@ void Acquisition::open_next() {
   const std::string& name = locks_[held_.size()].name;
   chubby::OpenOptions options{.mode = {.read = true, .write = true},
                               .events = {.contents = !options_.identity.empty()},
-                              .lock_delay_ms = static_cast<uint32_t>(options_.lock_delay_ms),
+                              .lock_delay_ms = static_cast<uint32_t>(options_.hold.lock_delay.ms()),
                               .creation = chubby::Creation::if_missing,
                               .on_event = [this, &name, round = round_](const chubby::Event& event) {
                                 if (round == round_ && !holder_.over()) on_event(name, event);
@@ -105,8 +107,8 @@ void Acquisition::start_job() {
     run_.service().set_contents(
         handles_.front(), contents, std::nullopt, step<chubby::Stat>(name, [this](const auto&) {
           if (!options_.identity.empty()) {
-            run_.complain(fmt::format("{} is primary: this candidate was elected with generation {}", options_.identity,
-                                      held_.front().acquired.generation));
+            run_.complain(fmt::format("{} is primary: this candidate was elected with generation {}",
+                                      printable(options_.identity), held_.front().acquired.generation));
           }
           holder_.start(held_);
         }));
@@ -128,14 +130,14 @@ void Acquisition::on_event(const std::string& name, const chubby::Event& event) 
   if (!holder_.started() && event.evicted)
     return start_again(name, "an operator has evicted this holder", Duration::seconds(1));
   if (!holder_.started()) return failed(name, {.code = CallCode::handle_invalid});
-  event.evicted ? holder_.evicted(name) : holder_.lost(name, "the lock file was removed");
+  event.evicted ? holder_.evicted(name) : holder_.removed(name);
 }
 
 void Acquisition::report_primary() {
   if (holder_.over() || options_.identity.empty() || handles_.empty() || !held_.empty()) return;
   read_primary(run_, locks_.front().name, handles_.front(), [this](const Outcome<std::string>& primary) {
     if (!primary || !held_.empty() || std::exchange(primary_, *primary) == *primary) return;
-    if (!primary_.empty()) run_.complain(primary_ + " is primary");
+    if (!primary_.empty()) run_.complain(printable(primary_) + " is primary");
   });
 }
 
@@ -172,9 +174,10 @@ std::optional<OncePer> Acquisition::schedule_if_due(const Contents& contents) {
     run_.complain(holder_.names() + ": --once-per keeps its record in the lock file, but the file contains other data");
     holder_.stop(kLockFailed);
   } else if (invoked_ms_ && *invoked_ms_ < schedule->earliest_ms()) {
-    run_.complain(
-        fmt::format("{}: skipped, because the command was already started in this period; it can run again from {}",
-                    holder_.names(), utc(schedule->earliest_ms())));
+    if (isatty(STDERR_FILENO) != 0)  // cron would send any output by mail.
+      run_.complain(
+          fmt::format("{}: skipped, because the command was already started in this period; it can run again from {}",
+                      holder_.names(), utc(schedule->earliest_ms())));
     holder_.stop(kCellDone);
   }
   return holder_.over() ? std::nullopt : schedule;
@@ -183,15 +186,15 @@ std::optional<OncePer> Acquisition::schedule_if_due(const Contents& contents) {
 void Acquisition::failed(const std::string& name, const chubby::CallError& error) {
   if (error.code == CallCode::handle_invalid && !options_.attempt) {
     // The lock went with its file, so the cell no longer knows when the former holder has stopped.
-    const Duration stopping = std::max(run_.first_to_expire().ttl(), options_.hold.kill_after);
+    const Duration stopping = std::max(run_.first_to_expire().ttl(), options_.hold.kill_after.value_or(kCleanUpTime));
     return start_again(name, "the lock file was removed, and its holder needs time to stop",
-                       stopping + Duration::millis(options_.lock_delay_ms));
+                       stopping + options_.hold.lock_delay);
   }
   if (error.code == CallCode::session_expired && !options_.attempt && !handles_.empty()) {
     return start_again(name, "the session expired while this command was waiting", Duration::millis(100));
   }
   run_.complain(Run::text_of(name, error, /*making=*/true));
-  if (error.code == CallCode::session_expired && !options_.attempt && round_ > 0) {
+  if (error.code == CallCode::session_expired && !run_.client().was_refused() && !options_.attempt && round_ > 0) {
     return start_again(name, "a new session could not be opened", Duration::seconds(1));
   }
   const bool held = error.code == CallCode::lock_held || error.code == CallCode::lock_delayed;

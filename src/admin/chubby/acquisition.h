@@ -14,7 +14,6 @@ namespace conclave::cli {
 struct LockOptions {
   HoldOptions hold;
   bool parents = false;  // makes the directories that are missing above the files
-  int64_t lock_delay_ms = 0;
   bool shared = false;
   bool attempt = false;              // only if it is free now
   std::optional<Duration> patience;  // until it is got, the cell included

@@ -24,8 +24,7 @@ Holder::Holder(CellRun& run, HoldOptions options, Supervisor supervisor, std::fu
     : run_(run),
       options_(std::move(options)),
       give_up_(std::move(give_up)),
-      command_(run.world().loop(), std::move(supervisor),
-               options_.kills_leftovers ? std::optional(options_.kill_after) : std::nullopt, *this),
+      command_(run.world().loop(), std::move(supervisor), options_.kill_after, *this),
       lease_timer_(run.executor()) {
   run_.service().on_session([this](chubby::SessionEvent event) { on_session(event); });
   std::vector<int> signals = {SIGINT, SIGTERM, SIGHUP, SIGQUIT, SIGUSR1, SIGUSR2, SIGWINCH};
@@ -67,16 +66,30 @@ void Holder::follow_lease() {
   lease_timer_.arm(std::max((deadline_ - now()) / 16, kLeasePollMin), [this] { follow_lease(); });
 }
 
-void Holder::lost(const std::string& name, const std::string& why) {
+Instant Holder::kill_time(Instant successor_from) const {
+  if (options_.kill_after) return now() + *options_.kill_after;
+  return options_.in_jeopardy == InJeopardy::go_on ? now() + kCleanUpTime : successor_from;
+}
+
+// A job whose time has passed is killed without being resumed.
+void Holder::lost(const std::string& name, const std::string& why, Instant kill_at) {
   if (over_ || std::exchange(lost_, true)) return;
-  command_.end(now() + options_.kill_after);
+  command_.end(kill_at);
   run_.complain(fmt::format("{}: the lock is lost: {}; stopping the command", name, why));
+}
+
+// If the cell has ended the session before its lease, the lock-delay may have passed already.
+void Holder::lose_session(const std::string& why) {
+  lost(names(), why, kill_time(now() < deadline_ ? now() : deadline_ + options_.lock_delay));
+}
+
+void Holder::removed(const std::string& name) {
+  lost(name, "the lock file was removed", kill_time(now()));
 }
 
 // The cell waits for the job only until the current lease ends.
 void Holder::evicted(const std::string& name) {
-  options_.kill_after = std::min(options_.kill_after, safe_until() - now());
-  lost(name, "an operator has evicted this holder");
+  lost(name, "an operator has evicted this holder", std::min(kill_time(now() + kCleanUpTime), safe_until()));
 }
 
 void Holder::stop(int code) {
@@ -85,7 +98,7 @@ void Holder::stop(int code) {
 
 void Holder::on_session(chubby::SessionEvent event) {
   if (over_ || lost_ || !started_) return;
-  if (event == chubby::SessionEvent::expired) return lost(names(), "the session has expired");
+  if (event == chubby::SessionEvent::expired) return lose_session("the session has expired");
   if (options_.in_jeopardy != InJeopardy::go_on) return;
   run_.complain(event == chubby::SessionEvent::jeopardy
                     ? "session in jeopardy: no master answers, so the lock may be lost"
@@ -95,20 +108,20 @@ void Holder::on_session(chubby::SessionEvent event) {
 void Holder::on_paused(bool is_paused) {
   paused_ = is_paused;
   if (lost_) return;
-  if (options_.in_jeopardy == InJeopardy::stop) return lost(names(), "the session is in jeopardy (no master answers)");
+  if (options_.in_jeopardy == InJeopardy::stop) return lose_session("the session is in jeopardy (no master answers)");
   run_.complain(is_paused ? "session in jeopardy: the lease was not renewed in time, so the command is paused"
                           : "the session is safe again: the lock was kept, and the command is resumed");
 }
 
 void Holder::on_abandoned() {
-  lost(names(), "the lease expired while this process was suspended");
+  lose_session("the lease expired while this process was suspended");
 }
 
 void Holder::on_signal(int number) {
   if (!started_) {
-    if (number != SIGWINCH) stop(128 + number);
+    if (options_.is_service ? is_stop_signal(number) : number != SIGWINCH) stop(128 + number);
   } else if (paused_ && !lost_ && is_stop_signal(number)) {
-    lost(names(), "a signal to stop arrived while the session was in jeopardy");
+    lose_session("a signal to stop arrived while the session was in jeopardy");
   } else {
     command_.forward(number);
   }

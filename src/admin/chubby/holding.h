@@ -14,11 +14,16 @@ namespace conclave::cli {
 // What becomes of the command while the session is in jeopardy: the lock may have been lost, or not.
 enum class InJeopardy { go_on, pause, stop };
 
+inline constexpr Duration kCleanUpTime = Duration::seconds(5);
+
 struct HoldOptions {
   std::vector<std::string> names;  // of the files that are locked; not empty
   InJeopardy in_jeopardy = InJeopardy::pause;
-  Duration kill_after = Duration::seconds(5);  // from TERM to KILL, when the lock is lost
-  bool kills_leftovers = false;                // `kill_after` also applies to processes that outlive a stopped command
+  // From TERM to KILL, when the lock is lost, and for processes that outlive a stopped command. Without it, a job is
+  // killed before another one can get its lock.
+  std::optional<Duration> kill_after;
+  Duration lock_delay;
+  bool is_service = false;  // While it waits, it ignores the signals that are meant for its job, such as SIGHUP.
 };
 
 struct HeldLock {
@@ -32,8 +37,8 @@ class Holder final : private JobListener {
   Holder(CellRun& run, HoldOptions options, Supervisor supervisor, std::function<void()> give_up);
 
   void start(const std::vector<HeldLock>& locks);
-  // Stops the job, because it has lost a lock or may have. REQUIRES of both: started().
-  void lost(const std::string& name, const std::string& why);
+  // Both stop the job. REQUIRES: started().
+  void removed(const std::string& name);
   void evicted(const std::string& name);
   // Ends the run with this code, before the job has started.
   void stop(int code);
@@ -47,6 +52,9 @@ class Holder final : private JobListener {
   Instant now() const { return run_.world().env().clock.now(); }
   Instant safe_until() const;
   void follow_lease();
+  void lose_session(const std::string& why);
+  void lost(const std::string& name, const std::string& why, Instant kill_at);
+  Instant kill_time(Instant successor_from) const;
   void on_session(chubby::SessionEvent event);
   void on_signal(int number);
   // JobListener

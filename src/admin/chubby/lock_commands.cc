@@ -18,7 +18,7 @@ constexpr int64_t kOncePerMsMax = int64_t{366} * 86'400'000;
 constexpr char kHeldCodes[] =
     "The command gets CONCLAVE_LOCK (the lock's path), CONCLAVE_GENERATION and CONCLAVE_SEQUENCER (fencing tokens) and "
     "CONCLAVE_SERVERS in its environment. Common signals are forwarded to it. By default, its processes are paused "
-    "before the lease can expire, and stopped (SIGTERM, then SIGKILL) when the lock is lost. Exit codes: that of the "
+    "before the lease can expire, and killed when the lock is lost. Exit codes: that of the "
     "command (128 plus the signal that ended it); 2 bad arguments; 123 `conclave lock` did not get the lock; 124 the "
     "lock was lost; 125 the request was refused, or the cell did not answer; 126 the command cannot be run; 127 the "
     "command was not found.";
@@ -27,7 +27,7 @@ struct HoldArguments {
   LockOptions lock;
   std::vector<std::string> job;
   std::string jeopardy;
-  Duration ttl;
+  Duration ttl, kill_after;
 };
 
 void add_hold_options(CommandLine* command, HoldArguments* arguments) {
@@ -38,8 +38,9 @@ void add_hold_options(CommandLine* command, HoldArguments* arguments) {
                    "limited by chubby.lease_max_ms, usually 1m)")
       ->range(1'000, 600'000);
   command
-      ->add_option("--lock-delay", arguments->lock.lock_delay_ms,
-                   "how long the lock stays unavailable after its holder's session expires (default 0: no delay)")
+      ->add_option("--lock-delay", arguments->lock.hold.lock_delay,
+                   "how long the lock stays unavailable after its holder's session expires, which a stopped command "
+                   "can use to clean up (default: 5s with --jeopardy stop, otherwise 0)")
       ->unit(settings::kMilliseconds)
       ->range(0, 60'000);
   command
@@ -48,12 +49,12 @@ void add_hold_options(CommandLine* command, HoldArguments* arguments) {
                    "running; only for commands that use fencing)")
       ->choices({"go", "pause", "stop"}, Option::Case::ignored);
   command
-      ->add_option("--kill-after", arguments->lock.hold.kill_after,
-                   "maximum time between SIGTERM and SIGKILL when the lock is lost; if given, also the limit for "
+      ->add_option("--kill-after", arguments->kill_after,
+                   "time between SIGTERM and SIGKILL when the lock is lost, even if the next command has started "
+                   "(default: none); also the limit for "
                    "processes that outlive a stopped command")
       ->unit(settings::kMilliseconds)
-      ->range(0, 600'000)
-      ->show_default();
+      ->range(0, 600'000);
   command->after_dashes = &arguments->job;
 }
 
@@ -64,10 +65,15 @@ InJeopardy jeopardy_of(std::string_view word) {
 int run_under_lock(CommandLine* command, const HoldArguments& arguments, CellOptions at) {
   LockOptions options = arguments.lock;
   options.hold.in_jeopardy = jeopardy_of(arguments.jeopardy);
-  options.hold.kills_leftovers = command->given("--kill-after");
+  if (command->given("--kill-after")) {
+    options.hold.kill_after = arguments.kill_after;
+  } else if (options.hold.in_jeopardy == InJeopardy::stop && !command->given("--lock-delay")) {
+    options.hold.lock_delay = kCleanUpTime;
+  }
+  options.hold.is_service = !options.identity.empty() && !has_terminal();
   at.unreachable = kLockFailed;
   at.ttl = arguments.ttl;
-  auto supervisor = fork_supervisor(arguments.job, options.hold.kill_after == Duration() ? SIGKILL : SIGTERM);
+  auto supervisor = fork_supervisor(arguments.job, arguments.kill_after == Duration() ? SIGKILL : SIGTERM);
   if (!supervisor) return refuse(supervisor.error(), kCommandNotRun);
   const int code = run_on_cell(
       std::move(at), [&](CellRun& run) { return std::make_shared<Acquisition>(run, options, *std::move(supervisor)); });
@@ -96,8 +102,7 @@ void declare_lock(CommandLine* command) {
       ->excludes(shared);
   command->footer =
       std::string(
-          "--timeout limits the time to acquire the lock (default: no limit). `conclave lock` waits up to 10 s "
-          "for a session.\n") +
+          "--timeout limits the time to acquire the lock (default: no limit, but 10 s for the first session).\n") +
       kHeldCodes;
   auto* cell = add_cell_arguments(command);
   cell->over_cells = true;
@@ -109,7 +114,6 @@ void declare_lock(CommandLine* command) {
     CellOptions at;
     if (const int code = cell_options(*cell, &at); code != 0) return code;
     if (cell->timeout_ms > 0) arguments->lock.patience = at.patience;
-    at.patience = std::min(at.patience, CellOptions().patience);
     at.patience_is_for_all = false;
     at.caches = false;
     return run_under_lock(command, *arguments, std::move(at));

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/printing/json.h"
+#include "base/printing/printable.h"
 #include "client/chubby/names.h"
 #include "wire/chubby/sequencer.h"
 
@@ -90,7 +91,7 @@ void PrimaryCommand::report(const std::string& primary) {
     if (run_.json()) {
       run_.print(fmt::format("{{\"primary\":{}}}\n", primary.empty() ? "null" : json_string(primary)));
     } else if (!primary.empty()) {
-      run_.print(primary + "\n");
+      run_.print((follow_ ? printable(primary) : primary) + "\n");
     } else {
       run_.complain(name_ + ": there is no primary in this election");
     }

@@ -30,7 +30,10 @@ std::vector<wire::chubby::WaitLine> lines_of(const std::vector<LockInfo>& locks)
     std::vector<wire::chubby::WaitPlace> out;
     out.reserve(places.size());
     for (const LockPlace& place : places)
-      out.push_back({.session = place.session, .shared = place.mode == chubby::LockMode::shared, .lost = place.lost});
+      out.push_back({.session = place.session,
+                     .shared = place.mode == chubby::LockMode::shared,
+                     .lost = place.lost,
+                     .stands_by = place.stands_by});
     return out;
   };
   std::vector<wire::chubby::WaitLine> out;

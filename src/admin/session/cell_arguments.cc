@@ -1,6 +1,7 @@
 #include "admin/session/cell_arguments.h"
 
 #include <cstdlib>
+#include <filesystem>
 #include <fmt/format.h>
 #include <unistd.h>
 
@@ -104,6 +105,9 @@ int cell_options(const CellArguments& arguments, CellOptions* options) {
     if (!password) return refuse(password.error());
     options->user = user;
     options->password = *std::move(password);
+    const char* const file = std::getenv(kPasswordFileVariable);
+    if (std::error_code ignored; file != nullptr && std::filesystem::is_regular_file(file, ignored))
+      options->password_file = file;
   }
   options->cell = arguments.cell;
   if (arguments.timeout_ms > 0) {

@@ -9,6 +9,7 @@
 #include "admin/session/inherited_members.h"
 #include "cli/command/output.h"
 #include "cli/command/print_text.h"
+#include "cli/options/passwords.h"
 #include "client/zookeeper/four_letter.h"
 #include "health/four_letter.h"
 #include "process/process.h"
@@ -39,9 +40,14 @@ chubby::Options client_options(const CellOptions& options, std::shared_ptr<const
   out.replicas = options.servers;
   out.encryption = std::move(encryption);
   out.cell = options.cell;
-  out.first_contact = out.grace;  // a command has a patience of its own
+  out.first_contact = std::max(out.grace, options.patience);  // a command has a patience of its own
   out.user = options.user;
   out.password = options.password;
+  if (!options.password_file.empty()) {
+    out.current_password = [file = options.password_file, first = options.password] {
+      return read_password_file(file).value_or(first);
+    };
+  }
   for (const std::string& user : options.users) out.credentials.push_back({.scheme = "digest", .secret = user});
   if (options.keep_session) out.idle_end = Duration();
   if (!options.caches) out.cache_entries_max = 0;

@@ -27,6 +27,7 @@ struct CellOptions {
   std::vector<std::string> users;             // "user:password", of the user's own choice
   std::string user;                           // of the cell; empty: none
   std::string password;                       // of that user
+  std::string password_file;                  // If it is set, each connection reads the password again.
   std::optional<blocking::TlsOptions> tls;    // nothing: connections are not encrypted
   std::string cell;                           // that it must be; empty: whichever
   Duration patience = Duration::seconds(10);  // with the cell; and with a change that waits for others, unless ...

@@ -18,6 +18,7 @@ namespace conclave::cli {
 namespace {
 
 constexpr Duration kLeftoverWarningDelay = Duration::seconds(5);
+constexpr Duration kFlushTime = Duration::seconds(1);
 constexpr Duration kOrphanPollInterval = Duration::millis(20);
 
 bool has_arrived(int signal) {
@@ -111,10 +112,14 @@ void HeldCommand::on_command_exit(int status) {
   const bool was_told_to_stop =
       has_arrived(SIGTERM) ||
       (std::ranges::any_of(std::array{SIGINT, SIGQUIT, SIGHUP}, has_arrived) && !has_handled_it);
-  if (!was_told_to_stop && !WIFSIGNALED(status)) {
-    send_job_message(supervisor_.socket, JobOrder::detach);
-    return finish(*code_);
-  }
+  if (was_told_to_stop || WIFSIGNALED(status)) return stop_leftovers(was_told_to_stop);
+  // A process such as `tee` may still be writing why the command has failed.
+  if (status != 0) return timer_.arm(kFlushTime, [this] { stop_leftovers(/*was_told_to_stop=*/false); });
+  send_job_message(supervisor_.socket, JobOrder::detach);
+  finish(0);
+}
+
+void HeldCommand::stop_leftovers(bool was_told_to_stop) {
   if (!was_told_to_stop) send_job_message(supervisor_.socket, JobOrder::signal, SIGTERM);
   timer_.arm(leftover_limit_.value_or(kLeftoverWarningDelay), [this, was_told_to_stop] {
     if (leftover_limit_) {

@@ -1,8 +1,8 @@
 // The job that runs under a lock, as the wrapper sees it: the user's command and all processes that it starts. Loop
 // thread only.
 //
-// If the command exits by itself, the job is over, and the processes that it leaves behind count as daemons. If it is
-// killed or told to stop, the job is over only when all processes have ended.
+// If the command succeeds by itself, the job is over, and the processes that it leaves behind count as daemons. If it
+// fails, is killed or is told to stop, the job is over only when all processes have ended.
 #pragma once
 
 #include <optional>
@@ -48,6 +48,7 @@ class HeldCommand final : private os::Watcher {
  private:
   void on_ready(uint32_t events) override;
   void on_command_exit(int status);
+  void stop_leftovers(bool was_told_to_stop);
   void disconnect();
   void kill_orphans();
   void finish(int code);

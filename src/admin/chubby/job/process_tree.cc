@@ -4,7 +4,11 @@
 #include <cstring>
 #include <fcntl.h>
 #include <filesystem>
+#include <fmt/format.h>
+#include <fstream>
+#include <iterator>
 #include <map>
+#include <set>
 #include <string>
 #include <sys/prctl.h>
 #include <unistd.h>
@@ -32,6 +36,18 @@ template <class T>
 T stat_field(std::string_view fields, int number) {
   for (int skipped = 3; skipped < number; ++skipped) take_until(' ', &fields);
   return parse_number<T>(take_until(' ', &fields)).value_or(0);
+}
+
+// With the mount option hidepid, this is the only place that lists a process with more privileges than this one.
+std::set<pid_t> children_of(pid_t pid) {
+  std::set<pid_t> children;
+  std::error_code error;
+  for (std::filesystem::directory_iterator thread(fmt::format("/proc/{}/task", pid), error), end;
+       !error && thread != end; thread.increment(error)) {
+    std::ifstream file(thread->path() / "children");
+    children.insert(std::istream_iterator<pid_t>(file), {});
+  }
+  return children;
 }
 
 }  // namespace
@@ -63,7 +79,14 @@ std::vector<ProcessEntry> own_descendants() {
   std::vector<ProcessEntry> found;
   for (size_t next = 0; next <= found.size(); ++next) {
     const pid_t parent = next == 0 ? getpid() : found[next - 1].pid;
-    while (const auto child = by_parent.extract(parent)) found.push_back(child.mapped());
+    std::set<pid_t> hidden = children_of(parent);
+    while (const auto child = by_parent.extract(parent)) {
+      hidden.erase(child.mapped().pid);
+      found.push_back(child.mapped());
+    }
+    for (const pid_t pid : hidden) {
+      found.push_back(find_process(pid).value_or(ProcessEntry{.pid = pid, .parent = parent, .group = getpgid(pid)}));
+    }
   }
   return found;
 }

@@ -168,7 +168,7 @@ void Supervision::reap() {
 void Supervision::review(bool has_news) {
   const Instant now = clock_.now();
   if (kill_at_ && now >= *kill_at_) {
-    is_killed_ = true;
+    if (!std::exchange(is_killed_, true) && command_.own_group) kill(-group_, SIGKILL);
     for (const ProcessEntry& process : processes()) send(process.pid, SIGKILL);
     return;
   }
@@ -268,10 +268,14 @@ bool Supervision::send(pid_t pid, int number) {
 
 }  // namespace
 
+bool has_terminal() {
+  return static_cast<bool>(os::Fd(::open("/dev/tty", O_RDONLY | O_NONBLOCK | O_CLOEXEC)));
+}
+
 Result<Supervisor> fork_supervisor(const std::vector<std::string>& command, int loss_signal) {
   // With a terminal the job shares the wrapper's process group, so that prompts, pagers and job control work.
-  const bool has_terminal = static_cast<bool>(os::Fd(::open("/dev/tty", O_RDONLY | O_NONBLOCK | O_CLOEXEC)));
-  if (!has_terminal) {
+  const bool has_own_group = !has_terminal();
+  if (has_own_group) {
     // A shell ignores these in background commands only to shield them from its terminal.
     signal(SIGINT, SIG_DFL);
     signal(SIGQUIT, SIG_DFL);
@@ -286,7 +290,7 @@ Result<Supervisor> fork_supervisor(const std::vector<std::string>& command, int 
   if (pid < 0) return fail(ErrorKind::io, std::string("cannot start a process: ") + strerror(errno));
   if (pid > 0) return Supervisor{.pid = pid, .socket = std::move(ours)};
   ours.reset();
-  Supervision(std::move(theirs), {.arguments = command, .own_group = !has_terminal}, loss_signal).run();
+  Supervision(std::move(theirs), {.arguments = command, .own_group = has_own_group}, loss_signal).run();
 }
 
 }  // namespace conclave::cli

@@ -26,6 +26,8 @@ struct Supervisor {
   os::Fd socket;  // carries the messages of channel.h
 };
 
+bool has_terminal();
+
 // Forks the supervisor, which runs `command` when it is told to. Call it before starting any thread. `loss_signal`
 // is what a job gets first when it loses its lock.
 Result<Supervisor> fork_supervisor(const std::vector<std::string>& command, int loss_signal);
