@@ -48,8 +48,8 @@ class Load:
     def say(self, line: str) -> None:
         print(line, file=self.process.stdin, flush=True)
 
-    def wait_for(self, word: str, since: float = 0) -> tuple[float, int]:
-        """When it happened, by time.monotonic(), and the number behind that. A load that cannot go on ends."""
+    def wait_for(self, word: str, since: float = 0) -> tuple[float, list[int]]:
+        """When it happened, by time.monotonic(), and the numbers behind that. A load that cannot go on ends."""
         assert self.process.stdout is not None
         words = self.process.stdout.readline().split()
         if words[:1] == ["back"] and (word != "back" or int(words[1]) / 1e6 < since):
@@ -57,7 +57,7 @@ class Load:
             return self.wait_for(word, since)
         if words[:1] != [word]:
             raise EnsembleError(f"a load said '{' '.join(words)}' instead of '{word}'")
-        return int(words[1]) / 1e6, int(words[2]) if words[2:] else 0
+        return int(words[1]) / 1e6, [int(word) for word in words[2:]]
 
     def close(self) -> None:
         self.process.kill()
@@ -100,7 +100,7 @@ def measure_changes(cell: Cell, writer: Load, loads: list[Load], changes: int) -
 
 
 def measure_kills(cell: Cell, proxies: list[int], loads: list[Load], kills: int) -> Figures:
-    times, jeopardies = [], 0
+    times, connections, jeopardies = [], [], 0
     cpu: dict[str, list[float]] = {"the next master": [], "all proxies": [], "all clients": []}
     for _ in range(kills):
         master = cell.wait_serving()
@@ -115,12 +115,14 @@ def measure_kills(cell: Cell, proxies: list[int], loads: list[Load], kills: int)
             return {BACK: FAILED}
         used = {pid: cpu_s(pid) - was for pid, was in before.items()}
         times.append(max(at for at, _ in back) - began)
-        jeopardies += sum(count for _, count in back)
+        jeopardies += sum(counts[0] for _, counts in back)
+        connections.append(sum(counts[1] for _, counts in back))
         cpu["the next master"].append(max(used[pid] for pid in others))
         cpu["all proxies"].append(sum(used[pid] for pid in proxies))
         cpu["all clients"].append(sum(used[pid] for pid in clients))
         cell.start(master)
-    return {BACK: f"{statistics.median(times):.1f}",
+    return {BACK: ", ".join(f"{seconds:.1f}" for seconds in times),
+            "killed: new connections of clients": ", ".join(map(str, connections)),
             **{f"killed: CPU of {whose} until then, s": f"{statistics.median(cpu[whose]):.1f}" for whose in cpu},
             "killed: sessions that were in jeopardy": f"{jeopardies / kills:,.0f}"}
 

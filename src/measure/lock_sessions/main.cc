@@ -10,7 +10,8 @@
 //   prints `opened T`                  when all have the file
 //   reads  `write TEXT`                one session writes it; prints `written T`
 //   reads  `read TEXT`                 all read it, and must find that; prints `read T`
-//   prints `back T JEOPARDIES`         when all have their first lease from a new master
+//   prints `back T JEOPARDIES NEW`     when all have their first lease from a new master; NEW counts the connections
+//                                      that they have opened since the last such line, or since `opened`
 //   prints `FAILED ...` and ends       when a call fails or a session expires
 #include <arpa/inet.h>
 #include <cerrno>
@@ -61,6 +62,7 @@ class ManySources final : public env::Network {
   ManySources(os::World& world, std::string source) : world_(world), source_(std::move(source)) {}
 
   void connect(const env::Address& address, Duration, Connected done) override {
+    ++connections_;
     world_.loop().post([stream = open(address), done = std::move(done)]() mutable { done(std::move(stream)); });
   }
   Result<std::unique_ptr<env::Listener>> listen(const env::Address& address, Accept accept) override {
@@ -72,6 +74,8 @@ class ManySources final : public env::Network {
   Result<std::unique_ptr<env::DatagramSocket>> open_datagrams(const env::Address&, Receive receive) override {
     return world_.network().open_datagrams(next_source(), std::move(receive));
   }
+
+  size_t take_connections() { return std::exchange(connections_, 0); }
 
  private:
   env::Address next_source() { return {.host = fmt::format("{}.{}", source_, 1 + sockets_++ % 250), .port = 0}; }
@@ -92,13 +96,13 @@ class ManySources final : public env::Network {
 
   os::World& world_;
   const std::string source_;
-  size_t sockets_ = 0;
+  size_t sockets_ = 0, connections_ = 0;
 };
 
 class Sessions final : os::Watcher {
  public:
-  Sessions(os::World& world, env::Network& network, const chubby::Options& options, size_t count)
-      : world_(world), members_(count) {
+  Sessions(os::World& world, ManySources& network, const chubby::Options& options, size_t count)
+      : world_(world), network_(network), members_(count) {
     const env::World env = world.env();
     for (Member& member : members_) {
       member.client = std::make_unique<chubby::Client>(env.clock, env.executor, network, env.entropy, options);
@@ -133,7 +137,7 @@ class Sessions final : os::Watcher {
       member.epoch = member.client->epoch();
       member.client->get_contents(member.file, [this](const chubby::Outcome<chubby::Contents>& contents) {
         good(contents);
-        if (++opened_ == members_.size()) say("opened");
+        if (++opened_ == members_.size()) say("opened", std::to_string(network_.take_connections()));
         open_next();
       });
     });
@@ -142,7 +146,8 @@ class Sessions final : os::Watcher {
   // The notice comes with the first lease of the new master.
   void on_fail_over(Member& member) {
     if (std::exchange(member.epoch, member.client->epoch()) == member.client->epoch()) return;
-    if (++back_ % members_.size() == 0) say("back", std::to_string(std::exchange(jeopardies_, 0)));
+    if (++back_ % members_.size() == 0)
+      say("back", fmt::format("{} {}", std::exchange(jeopardies_, 0), network_.take_connections()));
   }
 
   void on_ready(uint32_t) override {
@@ -170,6 +175,7 @@ class Sessions final : os::Watcher {
   }
 
   os::World& world_;
+  ManySources& network_;
   std::vector<Member> members_;
   size_t next_ = 0, opened_ = 0, reads_ = 0, back_ = 0, jeopardies_ = 0;
   std::string text_;  // of the file
