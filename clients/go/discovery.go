@@ -1,6 +1,7 @@
 package conclave
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -33,13 +34,14 @@ type Registration struct {
 // client creates it again after an expired session or a deletion. The context limits only this call.
 //
 // An ephemeral file of the same name is taken over, so a restarted process need not wait until its former session has
-// expired. If a permanent node has the name, Register fails with fs.ErrExist.
+// expired. If another client writes different contents, this registration waits until the file is gone, and then
+// creates it again. If a permanent node has the name, Register fails with fs.ErrExist.
 func (c *Client) Register(ctx context.Context, name string, contents []byte) (*Registration, error) {
 	contents, err := ownCopy(contents)
 	r := &Registration{client: c, name: name, contents: contents, changed: make(chan struct{}, 1),
 		stopped: make(chan struct{})}
 	if err == nil {
-		err = r.create(ctx)
+		err = r.create(ctx, true)
 	}
 	if err != nil {
 		return nil, about("register", name, err)
@@ -49,12 +51,12 @@ func (c *Client) Register(ctx context.Context, name string, contents []byte) (*R
 	return r, nil
 }
 
-func (r *Registration) create(ctx context.Context) error {
+func (r *Registration) create(ctx context.Context, takesOver bool) error {
 	for {
 		n, err := r.client.openWithParents(ctx, r.name, opening{mode: modeRead | modeWrite, ephemeral: true,
 			creation: wire.Open_IF_MISSING, contents: r.contents, onChange: func(string) { poke(r.changed) }})
 		if err == nil {
-			if err = r.claim(ctx, n); err != nil {
+			if err = r.claim(ctx, n, takesOver); err != nil {
 				n.close()
 			}
 		}
@@ -64,41 +66,78 @@ func (r *Registration) create(ctx context.Context) error {
 	}
 }
 
-func (r *Registration) claim(ctx context.Context, n *node) error {
-	stat := n.stat
-	if !stat.GetEphemeral() || stat.GetDirectory() {
+func (r *Registration) claim(ctx context.Context, n *node, takesOver bool) error {
+	if !n.stat.GetEphemeral() || n.stat.GetDirectory() {
 		return fmt.Errorf("%w, and is not an ephemeral file", fs.ErrExist)
 	}
-	if !n.wasCreated {
+	if n.wasCreated {
+		r.generation = n.stat.GetContentGeneration()
+	} else if takesOver {
 		reply, err := n.ask(ctx, n.writing(r.contents, 0))
 		if err != nil {
 			return err
 		}
-		stat = reply.GetStat()
+		r.generation = reply.GetStat().GetContentGeneration()
 	}
-	r.node, r.generation = n, stat.GetContentGeneration()
+	r.node = n
 	return nil
 }
 
 func (r *Registration) keep(ctx context.Context) {
 	defer close(r.stopped)
+	var pause time.Duration
 	for {
+		var err error
+		if r.node == nil {
+			err = r.create(ctx, false)
+		}
+		if err == nil {
+			err = r.hold(ctx)
+		}
+		if ctx.Err() != nil {
+			return
+		}
+		isGone := errors.Is(err, errGone) || errors.Is(err, ErrSessionExpired)
+		if r.node != nil && (err == nil || isGone) {
+			r.node.close() // The handle would keep a successor's file after the successor has failed.
+			r.node, pause = nil, 0
+		}
+		if err == nil {
+			err = r.outwaitSuccessor(ctx)
+		}
+		if err != nil && !isGone && r.client.backOff(ctx, r.name, err, &pause) != nil {
+			return
+		}
+	}
+}
+
+// hold returns nil when the file has a successor's contents. The read fails when the file or the session is gone.
+func (r *Registration) hold(ctx context.Context) error {
+	for {
+		file, _, err := r.node.read(ctx)
+		if err != nil || !bytes.Equal(file.Contents, r.contents) {
+			return err
+		}
 		select {
 		case <-r.changed:
 		case <-ctx.Done():
-			return
-		}
-		if !r.node.isStale() {
-			continue
-		}
-		r.node.close()
-		r.node = nil
-		for pause := time.Duration(0); r.node == nil; {
-			if err := r.create(ctx); err != nil && r.client.backOff(ctx, r.name, err, &pause) != nil {
-				return
-			}
 		}
 	}
+}
+
+func (r *Registration) outwaitSuccessor(ctx context.Context) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	watch, err := r.client.Watch(ctx, r.name)
+	if err != nil {
+		return err
+	}
+	for file := range watch.Changes() {
+		if file.Generation == 0 {
+			return nil
+		}
+	}
+	return watch.Err()
 }
 
 // Close deletes the file, unless a later instance has taken it over. After five seconds without an answer, Close

@@ -10,7 +10,7 @@ from .holding import RELEASE_S
 from .paths import child_of, open_with_parents
 from .retries import Retries, warn
 from .waiting import Signal, run, run_async, wait
-from .watch import NodeFollower, ValueWatch, with_first_value
+from .watch import MISSING, FileFollower, NodeFollower, ValueWatch, with_first_value
 
 Members = Dict[str, bytes]
 
@@ -20,6 +20,7 @@ class Keeper:
 
     A restarted instance opens the file that its former session has left, so that the end of that session changes
     nothing. It always writes its contents, so that an instance that is still running can see that it has a successor.
+    That instance then closes the file, which would otherwise outlive the successor, and waits until it is gone.
     """
 
     def __init__(self, backend: Backend, name: str, contents: bytes) -> None:
@@ -32,7 +33,7 @@ class Keeper:
         self._stopping = Signal()
         self._stopped = Signal()
 
-    async def create(self, until_s: Optional[float]) -> Node:
+    async def create(self, until_s: Optional[float], takes_over: bool) -> Node:
         opening = Opening(read=True, write=True, creation=Creation.IF_MISSING, ephemeral=True, contents=self._contents,
                           on_change=lambda _: self._changed.set())
         while True:
@@ -42,8 +43,10 @@ class Keeper:
                 if not node.is_ephemeral:
                     raise CallError(Code.NODE_EXISTS, f"{self._name}: cannot register, because a permanent file or "
                                     "directory has this name")
-                self._generation = (node.first_generation if node.was_created else
-                                    await node.write(self._contents, None, until_s))
+                if node.was_created:
+                    self._generation = node.first_generation
+                elif takes_over:
+                    self._generation = await node.write(self._contents, None, until_s)
                 return node
             except BaseException as error:
                 if node:
@@ -56,9 +59,10 @@ class Keeper:
         retries = Retries()
         while node or not (self._stopping.is_set or self._backend.closed.is_set):
             try:
-                node = node or await self.create(None)
+                node = node or await self.create(None, takes_over=False)
                 retries = Retries()
                 await self._hold(node)
+                await self._outwait_successor()
             except CallError as error:
                 if error.code != Code.HANDLE_INVALID and not isinstance(error, SessionExpired):
                     await retries.pause_after(error, self._stopping, self._backend.closed)
@@ -69,17 +73,31 @@ class Keeper:
         self._stopped.set()
 
     async def _hold(self, node: Node) -> None:
-        """The read fails when the file or the session is gone."""
+        """Closes the node when it has a successor's contents. The read fails when the file or the session is gone."""
         while True:
             self._changed, is_stopping = Signal(), self._stopping.is_set
             file = await node.read(None)
-            if is_stopping:
+            if is_stopping or file.contents != self._contents:
                 break
             await wait(None, self._changed, self._stopping, self._backend.closed)
         if file.generation == self._generation:  # After a failover, the cell would keep the file for a minute.
             with contextlib.suppress(CallError):  # Without the permission to delete it, closing it has to do.
                 await node.delete(None)
         await wait(None, node.close(), self._backend.closed)
+
+    async def _outwait_successor(self) -> None:
+        if self._stopping.is_set:
+            return
+        follower = FileFollower(self._backend, self._name, MISSING)
+        self._backend.spawn(follower.follow())
+        while not (self._stopping.is_set or follower.stopped.is_set):
+            updated = follower.updated
+            if follower.latest == (MISSING,):
+                break
+            await wait(None, updated, follower.stopped, self._stopping)
+        follower.stopped.set()
+        if isinstance(follower.error, CallError):
+            raise follower.error
 
     async def stop(self) -> None:
         if self._process == os.getpid():
@@ -90,7 +108,7 @@ class Keeper:
 
 async def register(backend: Backend, name: str, contents: bytes, until_s: Optional[float]) -> Keeper:
     keeper = Keeper(backend, name, contents)
-    backend.spawn(keeper.keep(await keeper.create(until_s)))
+    backend.spawn(keeper.keep(await keeper.create(until_s, takes_over=True)))
     return keeper
 
 

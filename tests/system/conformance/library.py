@@ -170,6 +170,41 @@ def restarted_instance(stage, path):
 
 
 @case(DIRECT)
+def superseded_registration(stage, path):
+    """The former instance keeps running, while its first successor stops in order and its second one crashes."""
+    client, observer, name = stage.client(), stage.rival(), f"{path}/web"
+    client("register", name, "former")
+    observer("follow", path)
+    for successor, crashes in (observer, False), (stage.rival(SHORT_S), True):
+        successor("register", name, "successor")
+        settles(observer, "members", path, on="web=successor")
+        successor.crash() if crashes else successor("unregister", name)
+        settles(observer, "members", path, on="web=former")
+    observer("register", name, "last")
+    client("close")
+    eventually(observer, "read", name, gives="last")
+
+
+@case(DIRECT)
+def expired_and_superseded_registration(stage, path):
+    """An instance that returns after its session has expired leaves the name to its successor, while that one lives."""
+    rival, (client, relay), name = stage.rival(), stage.relayed(SHORT_S), f"{path}/web"
+    client("register", name, "former")
+    client("register", f"{path}/witness", "back")
+    relay.is_cut = True
+    settles(rival, "children", path, on="")
+    rival("register", name, "successor")
+    written = rival("read", name)
+    relay.heal()
+    settles(rival, "children", path, on="web witness")
+    client("write", f"{path}-later", "text")
+    expect(rival("read", name) == written, f"{stage.kind} has overwritten its successor")
+    rival("follow", path)
+    rival("unregister", name)
+    settles(rival, "members", path, on="web=former witness=back")
+
+
+@case(DIRECT)
 def semaphore(stage, path):
     client, other, rival = stage.client(), stage.client(), stage.rival()
     client("trypermit", path, 0, fails="bad_argument")
