@@ -107,6 +107,25 @@ func TestBalancerIsRetriedBetweenSilentMembers(t *testing.T) {
 	expect(t, members, []string{"a:1", "b:1", "c:1", "a:1"})
 }
 
+func TestReplicaThatNamesAnUnreachedMasterIsAskedOnceToForward(t *testing.T) {
+	for relayed, wanted := range map[bool][]string{false: {"b:1+", "a:1"}, true: {"a:1", "b:1"}} {
+		l := newLocator([]string{"b:1"})
+		ask := func() string {
+			address, _ := l.next(false)
+			if l.wantsForwarding() {
+				address += "+"
+			}
+			if l.last == "b:1" {
+				l.redirected(&wire.Elsewhere{MasterHost: "a", MasterPort: 1,
+					Members: &wire.Members{CellUid: 5, Relayed: relayed}})
+			}
+			return address
+		}
+		expect(t, []string{ask(), ask(), ask()}, []string{"b:1", "a:1", "b:1"})
+		expect(t, []string{ask(), ask()}, wanted)
+	}
+}
+
 func TestBriefAttemptsGrowToTheUsualTimeout(t *testing.T) {
 	s := &session{client: &Client{locator: newLocator([]string{"lb:1"})}, lease: 12 * time.Second,
 		briefPatience: 200 * time.Millisecond}

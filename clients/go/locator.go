@@ -65,12 +65,17 @@ type locator struct {
 	configuredOnly int
 	retriesLeft    int  // So many rounds of those may stay unanswered.
 	hasTriedDirect bool // The client has tried another address, or has had a lease, which leaves no time for that.
+	// A replica that names an unreached master is asked again, this time for forwarding.
+	unreached               map[string]bool // Their last attempts got no answer.
+	isAnswered              bool            // the last attempt
+	willAskAgain, asksAgain bool
 	// The commands of both protocols share $CONCLAVE_SERVERS. Its ports are in doubt until the lock service answers.
 	mayHaveZooKeeperPorts bool
 }
 
 func newLocator(configured []string) *locator {
-	l := &locator{random: rand.New(rand.NewSource(time.Now().UnixNano())), configured: configured}
+	l := &locator{random: rand.New(rand.NewSource(time.Now().UnixNano())), configured: configured,
+		unreached: map[string]bool{}, isAnswered: true}
 	l.shuffle(configured)
 	return l
 }
@@ -82,6 +87,12 @@ func (l *locator) shuffle(list []string) {
 // next returns an address and the pause before trying it. Only the holder of a lock may bypass a proxy.
 func (l *locator) next(holdsLock bool) (address string, pause time.Duration) {
 	l.hasTriedDirect = l.hasTriedDirect || l.last != "" && !l.isAtConfigured()
+	if !l.isAnswered && len(l.unreached) < learnedMax {
+		l.unreached[l.last] = true
+	}
+	if l.isAnswered, l.asksAgain, l.willAskAgain = false, l.willAskAgain, false; l.asksAgain {
+		return l.last, 0
+	}
 	if l.followsHint = l.hint != ""; l.followsHint {
 		l.last, l.hint = l.hint, ""
 		return l.last, 0
@@ -120,7 +131,7 @@ func (l *locator) mayBeBehindBalancer() bool {
 
 // wantsForwarding reports whether the last address should pass the connection on to the master.
 func (l *locator) wantsForwarding() bool {
-	return l.mayBeBehindBalancer() && l.isAtConfigured() && l.hasTriedDirect
+	return l.asksAgain || l.mayBeBehindBalancer() && l.isAtConfigured() && l.hasTriedDirect
 }
 
 func (l *locator) isOfCell(cellUID uint64) bool {
@@ -142,7 +153,9 @@ func (l *locator) redirected(elsewhere *wire.Elsewhere) {
 		return
 	}
 	master := addressOf(elsewhere.MasterHost, elsewhere.MasterPort)
-	if elsewhere.MasterHost != "" && !l.followsHint && (l.configuredOnly == 0 || contains(l.configured, master)) {
+	if l.unreached[master] && l.isAnswered && !elsewhere.Members.GetRelayed() && !l.wantsForwarding() {
+		l.willAskAgain = true
+	} else if elsewhere.MasterHost != "" && !l.followsHint && (l.configuredOnly == 0 || contains(l.configured, master)) {
 		l.hint = master
 	}
 }
@@ -157,6 +170,9 @@ func (l *locator) learn(members *wire.Members) {
 
 func (l *locator) succeeded() {
 	l.round, l.rounds, l.hasTriedDirect = nil, 0, true
+	if !l.asksAgain && len(l.unreached) > 0 {
+		l.unreached = map[string]bool{}
+	}
 	l.noteAnswer()
 	if l.configuredOnly > 0 {
 		l.configuredOnly = configuredOnlyRounds
@@ -174,6 +190,8 @@ func (l *locator) timedOut() {
 
 func (l *locator) noteAnswer() {
 	l.unansweredRounds, l.retriesLeft, l.mayHaveZooKeeperPorts = 0, balancerRounds, false
+	l.isAnswered = true
+	delete(l.unreached, l.last)
 	if l.silent == l.last {
 		l.silent = ""
 	}

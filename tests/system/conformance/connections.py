@@ -19,18 +19,19 @@ SOURCE = "127.0.0.3"
 class Tunnel(contextlib.AbstractContextManager):
     """Passes bytes to one address from SOURCE, and counts its connections. While it is deaf, it drops all answers."""
 
-    def __init__(self, target):
+    def __init__(self, target, listen=(HOST, 0)):
         self.opened, self.closed, self.is_deaf = 0, 0, False
         host, port = target.split(":")
         self._target = host, int(port)
-        self._listener = socket.create_server((HOST, 0))
-        self.address = f"{HOST}:{self._listener.getsockname()[1]}"
+        self._listener, self._accepted = socket.create_server(listen), []
+        self.address = f"{listen[0]}:{self._listener.getsockname()[1]}"
         threading.Thread(target=self._accept, daemon=True).start()
 
     def _accept(self):
         with contextlib.suppress(OSError):
             while True:
                 near, _ = self._listener.accept()
+                self._accepted.append(near)
                 self.opened += 1
                 threading.Thread(target=self._serve, args=(near,), daemon=True).start()
 
@@ -48,9 +49,12 @@ class Tunnel(contextlib.AbstractContextManager):
                     target.sendall(data)
         hang_up(source, target)
 
-    def __exit__(self, *_):
-        hang_up(self._listener)
+    def close(self):
+        hang_up(self._listener, *self._accepted)
         self._listener.close()
+
+    def __exit__(self, *_):
+        self.close()
 
 
 class HiddenCell(LockCell):
@@ -97,6 +101,28 @@ def only_a_follower(_, steps):
             commands.good("put", f"/{owner}", "")
             commands.run("acl", f"/{owner}", "set", "--write", owner)  # It warns that anyone can edit /acl.
         play(scene, KINDS, cell, steps)
+
+
+def unreachable_master(_, steps):
+    """The clients know the members' own addresses, and then only that of one follower remains reachable."""
+    def scene(stage, path):
+        everybody = ",".join(tunnel.address for tunnel in tunnels.values())
+        holders = {f"{path}-one": stage.client(tunnels[follower].address), f"{path}-all": stage.client(everybody)}
+        sequencers = {name: holder("lock", name, "x")[1:] for name, holder in holders.items()}
+        stage.once(lambda: [tunnel.close() for number, tunnel in tunnels.items() if number != follower])
+        newcomer = stage.client(everybody)
+        for name, holder in holders.items():
+            holder("check", *sequencers[name], gives=1)
+            holder("held", name, gives=1)
+            newcomer("try", name, "x", fails="lock_held")
+
+    with contextlib.ExitStack() as stack:
+        cell = stack.enter_context(HiddenCell("both"))
+        tunnels = {number: stack.enter_context(Tunnel(cell.chubby_hosts(number), (ADVERTISED, replica.chubby_port)))
+                   for number, replica in cell.replicas.items()}
+        cell.begin()
+        follower = cell.followers()[0]
+        play(scene, DIRECT, cell, steps)
 
 
 @case()
@@ -180,4 +206,5 @@ def changed_password(_, steps):
         play(scene, DIRECT, cell, steps)
 
 
-OWN_CELLS = {"only_a_follower": only_a_follower, "changed_password": changed_password}
+OWN_CELLS = {"only_a_follower": only_a_follower, "unreachable_master": unreachable_master,
+             "changed_password": changed_password}

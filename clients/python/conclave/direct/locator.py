@@ -50,6 +50,10 @@ class Locator:
         self._configured_only = 0
         self._detour_round = 0  # the unanswered round in which a learned address last timed out
         self._has_tried_direct = False  # or has had a lease, which leaves no time for that
+        self._unreached: List[Address] = []  # Their last attempts got no answer.
+        self._is_answered = True  # the last attempt
+        # A replica that names an unreached master is asked again, this time for forwarding.
+        self._will_ask_again = self._asks_again = False
 
     @property
     def may_be_behind_balancer(self) -> bool:
@@ -64,7 +68,7 @@ class Locator:
     @property
     def wants_forwarding(self) -> bool:
         """A new client first tries the master's own address, which is faster."""
-        return self.may_be_behind_balancer and self.is_at_configured and self._has_tried_direct
+        return self._asks_again or (self.may_be_behind_balancer and self.is_at_configured and self._has_tried_direct)
 
     def reconfigure(self, addresses: Sequence[Address]) -> None:
         """The configured addresses have turned out to be ports of another protocol."""
@@ -74,6 +78,11 @@ class Locator:
     def next(self, holds_lock: bool) -> Tuple[Address, float]:
         """Returns an address and the pause before trying it. Only the holder of a lock may bypass a proxy."""
         self._has_tried_direct |= not self.is_at_configured
+        if not self._is_answered and self._last not in self._unreached:
+            self._unreached = [*self._unreached, self._last][-LEARNED_MAX:]
+        self._is_answered, self._asks_again, self._will_ask_again = False, self._will_ask_again, False
+        if self._asks_again:
+            return self._last, 0.0
         self._follows_hint = self._hint is not None
         if self._hint:
             self._last, self._hint = self._hint, None
@@ -111,7 +120,9 @@ class Locator:
                 self.cell_uid, self._learned, self._hint = 0, [], self._last
             return
         master = Address(elsewhere.master_host, elsewhere.master_port)
-        if master.host and not self._follows_hint and (not self._configured_only or master in self._configured):
+        if master in self._unreached and self._is_answered and not (elsewhere.members.relayed or self.wants_forwarding):
+            self._will_ask_again = True
+        elif master.host and not self._follows_hint and (not self._configured_only or master in self._configured):
             self._hint = master
 
     def learn(self, members: Any) -> None:
@@ -122,6 +133,8 @@ class Locator:
 
     def succeeded(self) -> None:
         self._round, self._rounds, self._has_tried_direct = [], 0, True
+        if not self._asks_again:
+            self._unreached = []
         self._note_answer()
         if self._configured_only:
             self._configured_only = CONFIGURED_ONLY_ROUNDS
@@ -135,6 +148,9 @@ class Locator:
 
     def _note_answer(self) -> None:
         self._unanswered_rounds = self._detour_round = 0
+        self._is_answered = True
+        if self._last in self._unreached:
+            self._unreached.remove(self._last)
         if self._silent == self._last:
             self._silent = None
         if self._last not in self._configured:
