@@ -22,6 +22,8 @@ type Client struct {
 	locator      *locator
 	current      *session
 	stateChanged chan struct{}
+
+	registrations sync.Map // The keys are the open ones.
 }
 
 // Dial opens a session. The context limits only this call, which takes at most 10 seconds if it has no deadline.
@@ -53,9 +55,11 @@ func Dial(ctx context.Context, config Config) (*Client, error) {
 	return c, nil
 }
 
-// Close cancels the contexts of this client's locks, gives their holders a tenth of the lease and the lock-delay to
-// unlock, and ends the session. If the cell does not confirm that, Close returns an error, and the session expires.
+// Close deletes this client's registrations, cancels the contexts of its locks, gives their holders a tenth of the
+// lease and the lock-delay to unlock, and ends the session. If the cell does not confirm that, Close returns an error,
+// and the session expires.
 func (c *Client) Close() error {
+	c.unregisterAll()
 	c.mu.Lock()
 	s, wasClosed := c.current, isClosed(c.closed)
 	if !wasClosed {

@@ -47,6 +47,7 @@ func (c *Client) Register(ctx context.Context, name string, contents []byte) (*R
 		return nil, about("register", name, err)
 	}
 	ctx, r.stop = context.WithCancel(context.Background())
+	c.registrations.Store(r, nil)
 	go r.keep(ctx)
 	return r, nil
 }
@@ -144,6 +145,7 @@ func (r *Registration) outwaitSuccessor(ctx context.Context) error {
 // returns an error, and the cell deletes the file later. Further calls return the same result.
 func (r *Registration) Close() error {
 	r.close.Do(func() {
+		defer r.client.registrations.Delete(r)
 		r.stop()
 		if <-r.stopped; r.node == nil {
 			return
@@ -161,6 +163,25 @@ func (r *Registration) Close() error {
 		}
 	})
 	return r.closed
+}
+
+// unregisterAll gives up after endTimeout. The remaining files then go with the session.
+func (c *Client) unregisterAll() {
+	var closing sync.WaitGroup
+	c.registrations.Range(func(r, _ any) bool {
+		closing.Add(1)
+		go func() {
+			defer closing.Done()
+			r.(*Registration).Close()
+		}()
+		return true
+	})
+	closed := make(chan struct{})
+	go func() {
+		closing.Wait()
+		close(closed)
+	}()
+	within(endTimeout, closed)
 }
 
 // WatchDirectory follows the names and contents of the files in a directory until the context ends. A missing

@@ -133,7 +133,7 @@ class Client:
             return settle(self, transaction, directory, until_s)
 
     def close(self) -> None:
-        """Tells the holders of this client's locks to stop, and then ends the session, which frees the locks.
+        """Removes registrations, tells the holders of locks to stop, and then ends the session, which frees the locks.
 
         If the calling thread is a holder itself, as in a signal handler, the session ends in the background.
         """

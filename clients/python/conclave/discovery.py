@@ -1,7 +1,7 @@
 """Service discovery: each instance keeps an ephemeral file in a directory, which its clients follow."""
 import contextlib
 import os
-from typing import Dict, Optional
+from typing import Dict, Optional, Set
 
 from .backend import Backend, Creation, File, Node, Opening
 from .clock import now_s
@@ -13,6 +13,7 @@ from .waiting import Signal, run, run_async, wait
 from .watch import MISSING, FileFollower, NodeFollower, ValueWatch, with_first_value
 
 Members = Dict[str, bytes]
+CLOSING_S = 2.0  # A client that is being closed waits this long for the removal of its registrations.
 
 
 class Keeper:
@@ -70,6 +71,7 @@ class Keeper:
                 if node:
                     node.close()
                 node = None
+        KEEPERS.discard(self)
         self._stopped.set()
 
     async def _hold(self, node: Node) -> None:
@@ -106,9 +108,24 @@ class Keeper:
                 warn(f"{self._name}: the cell has not confirmed the removal, which continues in the background")
 
 
+KEEPERS: Set[Keeper] = set()
+
+
+async def unregister_all(backend: Optional[Backend]) -> None:
+    """Removes the registrations of one client, or with None, those of all clients of this process."""
+    until_s = now_s() + CLOSING_S
+    keepers = [each for each in KEEPERS.copy() if each._process == os.getpid() and backend in (None, each._backend)]
+    for keeper in keepers:
+        keeper._stopping.set()
+    for keeper in keepers:
+        await wait(until_s, keeper._stopped, keeper._backend.closed)
+
+
 async def register(backend: Backend, name: str, contents: bytes, until_s: Optional[float]) -> Keeper:
     keeper = Keeper(backend, name, contents)
-    backend.spawn(keeper.keep(await keeper.create(until_s, takes_over=True)))
+    node = await keeper.create(until_s, takes_over=True)
+    KEEPERS.add(keeper)
+    backend.spawn(keeper.keep(node))
     return keeper
 
 

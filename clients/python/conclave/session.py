@@ -12,7 +12,7 @@ from typing import Callable, Dict, Iterable, List, Optional
 import grpc
 
 from .clock import now_s
-from .discovery import Members, Registration, register, watch_members
+from .discovery import Members, Registration, register, unregister_all, watch_members
 from .errors import GONE, CallError, Code, SessionExpired, code_of
 from .gateway import Gateway
 from .group import Group, GroupService
@@ -204,6 +204,7 @@ class Session:
         """Ends the session in order: its locks are free at once, and its process groups go on without this process."""
         if os.getpid() != self._owner:  # The session belongs to the parent process.
             return
+        run(unregister_all(self._backend))
         for node in self._backend.holders.copy():
             node.lost.set()
         for group in list(self._groups):  # a group whose last member does not leave would wait for it

@@ -1,10 +1,12 @@
 """Cases for what the Python and Go libraries add to locks and files. A rival always uses the other language."""
 import json
+import time
 
 from conformance.stage import SHORT_S, case, eventually, settles, start_the_rest
 from harness.cases import expect
 from harness.cell import wait_for
 from harness.drivers import DIRECT
+from harness.timing import expect_within
 
 
 @case(DIRECT)
@@ -205,6 +207,20 @@ def expired_and_superseded_registration(stage, path):
 
 
 @case(DIRECT)
+def closing_while_cut_off(stage, path):
+    """Closing waits only once for all registrations, and once for the end of the session."""
+    client, relay = stage.relayed()
+    for name in range(5):
+        client("register", f"{path}/{name}", "text")
+    relay.is_cut = True
+    began = time.monotonic()
+    client.send("close")
+    client.receive()
+    expect_within(time.monotonic() - began, 5, "closing")
+    client("state", gives="disconnected")
+
+
+@case(DIRECT)
 def semaphore(stage, path):
     client, other, rival = stage.client(), stage.client(), stage.rival()
     client("trypermit", path, 0, fails="bad_argument")
@@ -286,7 +302,10 @@ def connection_states(stage, path):
 @case(DIRECT)
 def recipes_in_a_failover(stage, path):
     cell, client, rival = stage.cell, stage.client(), stage.rival()
+    closing = stage.client()
     client("register", f"{path}/a", "one")
+    for name in "c", "d":
+        closing("register", f"{path}/{name}", "text")
     client("follow", path)
     client("observe", f"{path}-leader")
     client("permit", f"{path}-permits", 1)
@@ -297,7 +316,9 @@ def recipes_in_a_failover(stage, path):
     rival("trypermit", f"{path}-permits", 1, fails="lock_held")
     rival("elect", f"{path}-leader", "rival")
     eventually(client, "observed", f"{path}-leader", gives="rival")
-    settles(client, "members", path, on="a=one b=two")
+    settles(client, "members", path, on="a=one b=two c=text d=text")
     client("unregister", f"{path}/a")
-    rival("children", path, gives="b")  # The new master would keep the file for a minute.
+    closing("children", path)
+    closing("close")
+    rival("children", path, gives="b")  # The new master would keep the files for up to a minute.
     stage.once(lambda: start_the_rest(cell))

@@ -13,6 +13,7 @@ from typing import Any, Dict, List, Optional, Sequence, Tuple, Union
 
 from ..backend import Creation, Entry, File, Grant, Opening
 from ..clock import now_s
+from ..discovery import unregister_all
 from ..errors import CallError, Code, LockHeld, LockLost, SessionExpired, Unsupported
 from ..lease import lease_ms
 from ..login import Password
@@ -256,7 +257,10 @@ class Cell:
         return any(handle.thread == threading.get_ident() for handle in holders)
 
     async def close(self, waits_for_holders: bool = True) -> None:
-        self._begin_closing()
+        try:
+            await unregister_all(self)
+        finally:
+            self._begin_closing()
         if self._driver:
             machine = self._driver.machine
             await wait(now_s() + machine.notice_s() + END_S, machine.stopped if waits_for_holders else machine.over)
@@ -294,6 +298,7 @@ CONNECTED: "weakref.WeakSet[Cell]" = weakref.WeakSet()
 def close_all() -> None:
     """Holders that have not stopped in time keep their locks until the lease ends."""
     disown_inherited_drivers()
+    run(unregister_all(None))
     for cell in list(CONNECTED):
         cell._begin_closing()
     until_s = now_s() + EXIT_S
