@@ -3,9 +3,12 @@ package conclave
 import (
 	"context"
 	"errors"
+	"time"
 
 	"example.com/conclave/internal/wire"
 )
+
+const deletionPauseMin, deletionPauseMax = 10 * time.Millisecond, 320 * time.Millisecond
 
 // Delete deletes a file or an empty directory. That would also delete its lock, so Delete fails with ErrLockHeld unless
 // the lock is free, or this client holds it exclusively.
@@ -26,8 +29,7 @@ func (c *Client) deleteUnlocked(ctx context.Context, name, sequencer string) err
 	return about("delete", name, c.using(ctx, name, modeWrite, func(n *node) error {
 		holder := n
 		if sequencer != exclusiveSequencer(n.path, n.stat.GetLockGeneration()) {
-			acquire := &wire.Call_Acquire{Acquire: &wire.Acquire{Handle: n.handle.number}}
-			reply, err := n.ask(ctx, &wire.Call{Body: acquire})
+			reply, err := n.lockForDeletion(ctx)
 			if errors.Is(err, ErrLockHeld) {
 				holder = n.ownHolder()
 			}
@@ -46,6 +48,20 @@ func (c *Client) deleteUnlocked(ctx context.Context, name, sequencer string) err
 		}
 		return err
 	}))
+}
+
+// lockForDeletion tries for a moment, because the holder may be another deletion. Waiting in line would hold up new
+// readers.
+func (n *node) lockForDeletion(ctx context.Context) (*wire.Reply, error) {
+	deadline, hasDeadline := ctx.Deadline()
+	for pause := deletionPauseMin; ; pause *= 2 {
+		acquire := &wire.Call_Acquire{Acquire: &wire.Acquire{Handle: n.handle.number}}
+		reply, err := n.ask(ctx, &wire.Call{Body: acquire})
+		if reply.GetCode() != wire.Code_LOCK_HELD || pause > deletionPauseMax || n.ownHolder() != nil ||
+			hasDeadline && time.Until(deadline) < 2*pause || n.session.client.sleep(ctx, pause) != nil {
+			return reply, err
+		}
+	}
 }
 
 // ownHolder returns the node through which this session holds the exclusive lock, or nil.

@@ -64,6 +64,17 @@ func TestDeleteWorksWhereTheLockIsRefused(t *testing.T) {
 	expect(t, <-result, nil)
 }
 
+func TestDeleteOutwaitsTheLockOfAnotherDelete(t *testing.T) {
+	m := newMaster(t)
+	result := inBackground(func() error { return m.client.Delete(background, "/f") })
+	m.answer(m.receive("Open", 1), wire.Code_OK)
+	m.answer(m.receive("Acquire", 2), wire.Code_LOCK_HELD)
+	m.answer(m.receive("Acquire", 3), wire.Code_HANDLE_INVALID)
+	m.answer(m.receive("Close", 4), wire.Code_OK)
+	m.answer(m.receive("Open", 5), wire.Code_NO_NODE)
+	expect(t, errors.Is(<-result, ErrNotExist), true)
+}
+
 func TestAgainRepeatsTheHandshakeAndIsReported(t *testing.T) {
 	m := newMaster(t)
 	states := m.client.WatchState(background)

@@ -103,6 +103,18 @@ def safe_deletion(stage, path):
 
 
 @case(DIRECT)
+def concurrent_deletion(stage, path):
+    """The loser meets the lock that the winner takes. It may report that lock only if the winner is stalled."""
+    clients, outcomes = [stage.client(), stage.client()], []
+    for _ in range(20):
+        clients[0]("write", path, "text")
+        for client in clients:
+            client.send("delete", path)
+        outcomes.append(sorted(client.receive()[0] for client in clients))
+    expect(outcomes.count(["no_node", "ok"]) >= 18, f"{stage.kind}: {outcomes}")
+
+
+@case(DIRECT)
 def registration(stage, path):
     client, rival, directory = stage.client(), stage.rival(), f"{path}/web"
     client("follow", directory)

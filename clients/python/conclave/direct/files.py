@@ -7,12 +7,13 @@ from ..errors import CallError, Code, SessionExpired
 from ..paths import NEW_DIRECTORY, open_with_parents, split_cell
 from ..sequencer import SEQUENCER_LENGTH_MAX, exclusive_sequencer, is_exclusive_on
 from ..v1 import chubby_pb2 as pb
-from ..waiting import wait
+from ..waiting import deadline_after, left_s, wait
 from .calls import Call
 from .cell import Cell, DirectNode, ask
 
 T = TypeVar("T")
 READ, WRITE = Opening(read=True), Opening(write=True)
+DELETION_PAUSES_S = 0.01, 0.02, 0.04, 0.08, 0.16, 0.32
 
 
 async def using(cell: Cell, name: str, opening: Opening, until_s: Optional[float],
@@ -61,12 +62,25 @@ async def write(cell: Cell, name: str, contents: bytes, generation: Optional[int
             creates = not creates
 
 
+async def lock_for_deletion(cell: Cell, node: DirectNode, until_s: Optional[float]) -> None:
+    """Tries for a moment, because the holder may be another deletion. Waiting in line would hold up new readers."""
+    for pause_s in *DELETION_PAUSES_S, None:
+        try:
+            await node.acquire(shared=False, waits=False, until_s=until_s)
+            return
+        except CallError as error:
+            rest_s = left_s(until_s)
+            if error.code != Code.LOCK_HELD or pause_s is None or (rest_s is not None and rest_s < 2 * pause_s):
+                raise
+        await wait(deadline_after(pause_s), cell.closed)
+
+
 async def delete(cell: Cell, name: str, sequencer: str, force: bool, until_s: Optional[float]) -> None:
     """Takes the lock first, because deleting a locked file would admit a second holder."""
     async def remove(node: DirectNode) -> None:
         try:
             if not force and not is_exclusive_on(sequencer, split_cell(name)[1]):
-                await node.acquire(shared=False, waits=False, until_s=until_s)
+                await lock_for_deletion(cell, node, until_s)
         except CallError as error:
             if error.code in (Code.LOCK_HELD, Code.LOCK_DELAYED):
                 raise CallError(Code.LOCK_HELD, f"{name}: the file is locked; force=True deletes it anyway") from None
