@@ -134,7 +134,12 @@ func (l *link) onMessage(message *wire.ServerMessage) error {
 	case message.GetAgain() != nil:
 		l.s.link = nil
 		l.s.client.announceState()
-		l.conn.SetReadDeadline(time.Now().Add(clamp(l.s.lease, helloTimeout, grace)))
+		// The proxy may hang, so half of the time is kept for another one. A new master grants a whole lease.
+		left := l.s.lease
+		if len(l.s.calls.holders) > 0 && l.s.isSafe {
+			left = l.s.safeFor()
+		}
+		l.conn.SetReadDeadline(time.Now().Add(clamp(left/2, helloTimeoutMin, grace)))
 		return errAgain
 	case message.GetKeepAlive() != nil:
 		return l.onKeepAlive(message.GetKeepAlive())

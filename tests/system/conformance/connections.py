@@ -9,7 +9,7 @@ from harness.cell import HOST
 from harness.drivers import DIRECT, KINDS
 from harness.lock_cell import LockCell
 from harness.lock_commands import Commands
-from harness.lock_relay import LockRelay, hang_up
+from harness.lock_relay import LockRelay, hang_up, pb
 from harness.proxy_process import Proxy
 
 ADVERTISED = "127.0.0.2"  # The replicas do not listen here.
@@ -23,7 +23,7 @@ class Tunnel(contextlib.AbstractContextManager):
         self.opened, self.closed, self.is_deaf = 0, 0, False
         host, port = target.split(":")
         self._target = host, int(port)
-        self._listener, self._accepted = socket.create_server(listen), []
+        self._listener, self._accepted, self._hung = socket.create_server(listen), [], set()
         self.address = f"{listen[0]}:{self._listener.getsockname()[1]}"
         threading.Thread(target=self._accept, daemon=True).start()
 
@@ -45,9 +45,16 @@ class Tunnel(contextlib.AbstractContextManager):
         with contextlib.suppress(OSError):
             target.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
             while data := source.recv(65536):
-                if not (is_answer and self.is_deaf):
+                if not (is_answer and self.is_deaf) and self._hung.isdisjoint((source, target)):
                     target.sendall(data)
-        hang_up(source, target)
+        if not is_answer or target not in self._hung:
+            hang_up(source, target)
+
+    def hang_after(self, message):
+        """The newest connection gets this message as its last one. Later connections work."""
+        self._hung.add(connection := self._accepted[-1])
+        frame = message.SerializeToString()
+        connection.sendall(len(frame).to_bytes(4, "big") + frame)
 
     def close(self):
         hang_up(self._listener, *self._accepted)
@@ -145,6 +152,18 @@ def proxy_keeps_its_connections(stage, path):
         client("guarded", path, f"{path}-file", "guarded")
         client("unlock", path)
         client("fenced", *sequencer, f"{path}-file", "late", fails="lock_not_held")
+
+
+@case(DIRECT)
+def proxy_that_hangs_in_a_failover(stage, path):
+    """A proxy asks for a new handshake and never answers it. The holder must leave it in time."""
+    relay = stage.enter_context(LockRelay(stage.cell))
+    tunnel = stage.enter_context(Tunnel(relay.address))
+    client = stage.client(tunnel.address, 3 * SHORT_S)
+    _, *sequencer = client("lock", path, "x")
+    tunnel.hang_after(pb.ServerMessage(again=pb.Again()))
+    client("check", *sequencer, gives=1)
+    client("held", path, gives=1)
 
 
 @case(DIRECT)
