@@ -5,9 +5,9 @@ import (
 	"fmt"
 )
 
-// A Guard changes files only while a lock is held. The cell checks the lock and makes the change in one step.
-// The methods are like those of Client, but also fail with ErrLockLost, and with ErrUnsupported in a cell of release
-// 0.3.0 or earlier.
+// A Guard changes files only while an exclusive lock is held. The cell checks the lock and makes the change in one
+// step. The methods are like those of Client, but also fail with ErrLockLost, with ErrInvalid for a shared lock, and
+// with ErrUnsupported in a cell of release 0.3.0 or earlier.
 type Guard struct {
 	client    *Client
 	sequencer string
@@ -48,6 +48,9 @@ func (g Guard) Delete(ctx context.Context, name string) error {
 func (g Guard) check() error {
 	if !mayBeSequencer(g.sequencer) {
 		return fmt.Errorf("%w: %.200q is not a sequencer", ErrLockLost, g.sequencer)
+	}
+	if isShared(g.sequencer) {
+		return invalid("a guard needs an exclusive lock, and this one is shared")
 	}
 	if g.lock != nil && !g.lock.isHeld() {
 		return ErrLockLost

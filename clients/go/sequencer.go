@@ -19,6 +19,8 @@ func exclusiveSequencer(path string, generation uint64) string {
 	return fmt.Sprintf("conclave-lock/1 x %x %s", generation, path)
 }
 
+func isShared(sequencer string) bool { return strings.HasPrefix(sequencer, "conclave-lock/1 s ") }
+
 // mayBeSequencer reports whether the text can be sent to the cell, which parses it.
 func mayBeSequencer(text string) bool {
 	return text != "" && len(text) <= 2*pathBytesMax && utf8.ValidString(text)

@@ -54,7 +54,7 @@ class Client:
         """Creates or replaces a file, and returns its new generation.
 
         With `generation`, this is a compare-and-swap, and 0 means that the file must not exist.
-        With `guard`, a lock or a sequencer, it writes only while that lock is held, or else raises LockLost.
+        With `guard`, an exclusive lock or its sequencer, it writes only while that is held, or else raises LockLost.
         """
         return run(guards.write(self._backend, name, contents, generation, guard, self._backend.deadline(timeout_s)))
 

@@ -16,6 +16,10 @@ def is_exclusive_on(sequencer: str, path: str) -> bool:
     return parts is not None and (parts[1], parts[3]) == ("x", path)
 
 
+def is_shared(sequencer: str) -> bool:
+    return sequencer.startswith("conclave-lock/1 s ")
+
+
 class SequencerVerifier:
     """Rejects a holder once it has seen a later one. Save `newest()` with the resource, and pass it after a restart."""
 

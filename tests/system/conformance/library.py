@@ -18,13 +18,19 @@ def guarded_writes(stage, path):
         rival("read", file, gives=f"{generation} {text}")
     rival("fenced", *former, file, "delegated")
     client("unlock", path)
-    _, *current = rival("lock", path, "s")
+    _, *shared = rival("lock", path, "s")
     for sequencer in former, ["nonsense"], []:
         for name in file, f"{path}-data/new", f"{path}-data/missing/new":
             client("fenced", *sequencer, name, "late", fails="lock_not_held")
+    client("lock", path, "s")  # The sequencer of one reader stays valid while another reader holds the lock.
+    for guard in ["fenced", *shared], ["guarded", path]:
+        message = " ".join(client(*guard, f"{path}-data/missing/new", "shared", fails="bad_argument"))
+        expect("exclusive" in message, f"{stage.kind} does not say what a guard needs: {message}")
     client("children", f"{path}-data", gives="file")
     eventually(client, "read", file, gives="delegated")
-    client("fenced", *current, file, "shared")
+    for reader in client, rival:
+        reader("unlock", path)
+    client("fenced", *rival("lock", path, "x")[1:], file, "current")
 
 
 @case(DIRECT)

@@ -55,8 +55,9 @@ class Threads:
         return self.client.delete(path, guard=self.guard_of(path), force=bool(force), timeout_s=self.timeout_s)
 
     def guard_of(self, path):
-        """A holder in another thread or task has to be named."""
-        return next((lock for lock in (self.locks.get(path), self.terms.get(path)) if lock and lock.held), None)
+        """An exclusive holder in another thread or task has to be named."""
+        locks = self.locks.get(path), self.terms.get(path)
+        return next((lock for lock in locks if lock and lock.held and lock.sequencer.split()[1:2] == ["x"]), None)
 
     def do_lock(self, path, mode, option=""):
         return self.enter(self.client.lock(path, shared=mode == "s", timeout_s=self.timeout_s, ephemeral=bool(option)))

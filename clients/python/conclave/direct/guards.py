@@ -1,10 +1,10 @@
-"""Writes that apply only while a lock is held."""
+"""Writes that apply only while an exclusive lock is held."""
 from typing import Optional, Union
 
 from ..errors import CallError, Code, LockLost
 from ..holding import HOLDS, BaseLock, key_of
 from ..paths import check_name, split_cell
-from ..sequencer import SEQUENCER_LENGTH_MAX
+from ..sequencer import SEQUENCER_LENGTH_MAX, is_shared
 from . import files
 from .cell import Cell, DirectNode
 
@@ -15,11 +15,13 @@ def sequencer_of(guard: Guard, name: str) -> str:
     """Returns "" only without a guard. The empty sequencer of a released lock must not mean an unguarded write."""
     if guard is None:
         return ""
+    if not isinstance(guard, (BaseLock, str)):
+        raise TypeError(f"guard must be one lock or a sequencer, not {type(guard).__name__}")
+    if guard._shared if isinstance(guard, BaseLock) else is_shared(guard):
+        raise CallError(Code.BAD_ARGUMENT, f"{name}: a guard needs an exclusive lock, and this one is shared")
     if isinstance(guard, BaseLock):
         hold = guard._hold()
         guard = hold.grant.sequencer if hold and hold.is_held() else ""
-    elif not isinstance(guard, str):
-        raise TypeError(f"guard must be one lock or a sequencer, not {type(guard).__name__}")
     if not 0 < len(guard) <= SEQUENCER_LENGTH_MAX:
         raise LockLost(f"{name}: nothing was changed, because the guarding lock is not held")
     return guard
