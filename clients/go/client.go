@@ -4,6 +4,7 @@ package conclave
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"sync"
 	"sync/atomic"
@@ -33,7 +34,7 @@ func Dial(ctx context.Context, config Config) (*Client, error) {
 		ctx, cancel = context.WithTimeout(ctx, defaultDialTimeout)
 		defer cancel()
 	}
-	isFromEnvironment := config.Servers == ""
+	isFromEnvironment, hasOwnTLS := config.Servers == "", config.TLS != nil
 	if err := config.complete(ctx); err != nil {
 		return nil, err
 	}
@@ -47,6 +48,10 @@ func Dial(ctx context.Context, config Config) (*Client, error) {
 	c.password.Store(config.Password)
 	if _, err := c.session(ctx); err != nil {
 		go c.Close()
+		if config.TLS != nil && !hasOwnTLS && !errors.Is(err, ErrRefused) {
+			err = fmt.Errorf("%w (TLS is on because CONCLAVE_TLS_CA is set; set Config.NoTLS if the lock service "+
+				"does not use TLS)", err)
+		}
 		return nil, fmt.Errorf("conclave: could not open a session at %s: %w", config.Servers, err)
 	}
 	if lease := c.lease(); config.TTL != 0 && lease != 0 && lease != config.TTL.Truncate(time.Millisecond) {

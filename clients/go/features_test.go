@@ -2,8 +2,11 @@ package conclave
 
 import (
 	"context"
+	"encoding/pem"
 	"errors"
+	"net/http/httptest"
 	"os"
+	"strings"
 	"testing"
 	"time"
 
@@ -41,6 +44,27 @@ func TestMasterWithoutGuardsNeverGetsAGuardedCall(t *testing.T) {
 	m.answer(m.receive("Open", 4), wire.Code_OK)
 	m.receive("Close", 5)
 	expect(t, errors.Is(<-result, ErrUnsupported), true)
+}
+
+func TestSharedLockIsNoGuard(t *testing.T) {
+	guard := (&Client{}).Guard("conclave-lock/1 s 2a /l")
+	expect(t, errors.Is(guard.Delete(background, "/f"), ErrInvalid), true)
+}
+
+func TestTLSFromTheEnvironmentIsNamedWhenDialFails(t *testing.T) {
+	secure, plain := httptest.NewTLSServer(nil), httptest.NewServer(nil)
+	defer secure.Close()
+	defer plain.Close()
+	file := t.TempDir() + "/ca"
+	authority := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: secure.Certificate().Raw})
+	expect(t, os.WriteFile(file, authority, 0o600), nil)
+	t.Setenv("CONCLAVE_TLS_CA", file)
+	for _, noTLS := range []bool{false, true} {
+		ctx, cancel := context.WithTimeout(background, 50*time.Millisecond)
+		_, err := Dial(ctx, Config{Servers: plain.Listener.Addr().String(), NoTLS: noTLS})
+		cancel()
+		expect(t, strings.Contains(err.Error(), "CONCLAVE_TLS_CA"), !noTLS)
+	}
 }
 
 func TestGuardedDeleteOfItsOwnLockDoesNotAcquireIt(t *testing.T) {

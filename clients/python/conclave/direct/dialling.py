@@ -68,7 +68,13 @@ class Dialler:
         if tls:
             with connection as plain:
                 plain.settimeout(HELLO_MAX_S)
-                connection = tls.wrap_socket(plain, server_hostname=address.host)
+                try:
+                    connection = tls.wrap_socket(plain, server_hostname=address.host)
+                except (ssl.SSLError, ConnectionError) as error:
+                    if not self._reloads_tls or isinstance(error, ssl.SSLCertVerificationError):
+                        raise
+                    raise ConnectionError(f"{error} (TLS is on because CONCLAVE_TLS_CA is set; pass tls=False if the "
+                                          "lock service does not use TLS)") from None
         return connection
 
     def ask_for_lock_service(self, address: Address) -> List[Address]:
