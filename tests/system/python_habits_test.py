@@ -3,7 +3,7 @@
 
     python_habits_test.py [--only NAME]
 
-conformance_test.py has the failures of the cell and the network.
+The folder python_habits/ has more cases. conformance_test.py has the failures of the cell and the network.
 """
 import asyncio
 import concurrent.futures
@@ -23,17 +23,17 @@ import time
 import warnings
 from unittest import mock
 
-from harness.cases import Failed, Skipped, expect, options, run_cases
+from harness.cases import Skipped, expect, options, run_cases
 from harness.cell import ROOT, Cell, free_ports, wait_for
 from harness.gateway import Gateway
 from harness.lock_cell import LockCell
 from harness.lock_commands import Commands
 from harness.lock_relay import LockRelay
-from harness.program import Program
-from harness.python_client import PACKAGE, conclave
+from harness.python_client import conclave
 from harness.timing import STALL_S, expect_within, hang_guard
+from python_habits import discovery, lock_objects
+from python_habits.helpers import GUARD_S, both_ways, connect, locks_say, python, raises
 
-GUARD_S = hang_guard(10)
 conclave.holding.TRY_S = hang_guard(conclave.holding.TRY_S)
 
 FORKED = """
@@ -65,37 +65,6 @@ except KeyboardInterrupt:
     print("interrupted")
 input()
 """
-
-
-@contextlib.contextmanager
-def raises(kind, pattern=""):
-    try:
-        yield
-    except kind as error:
-        expect(re.search(pattern, str(error)), f"'{pattern}' is not in: {error}")
-    else:
-        raise Failed(f"there was no {kind.__name__}")
-
-
-def python(*arguments):
-    return Program([sys.executable, "-u", *arguments], os.environ | {"PYTHONPATH": PACKAGE.name})
-
-
-def connect(cell, **settings):
-    return conclave.Client(cell.chubby_hosts(), **{"timeout_s": GUARD_S} | settings)
-
-
-def both_ways(case):
-    @functools.wraps(case)
-    def run(cell, gateway):
-        with connect(cell) as client, conclave.Session(gateway.target, timeout_s=GUARD_S) as session:
-            case(client, client, f"/{case.__name__}/direct")
-            case(session, client, f"/{case.__name__}/gateway")
-    return run
-
-
-def locks_say(cell, text, present=True):
-    wait_for(lambda: (text in Commands(cell).run("locks")[1]) == present, 10, f"'{text}' in the locks is {present}")
 
 
 @both_ways
@@ -330,6 +299,13 @@ def closing_under_a_lock(cell, _):
     locks_say(cell, "/closing", present=False)
 
 
+def tls_from_the_environment(cell, _):
+    with LockCell("only") as other, mock.patch.dict(os.environ, CONCLAVE_TLS_CA=str(other.sign("client")[0])):
+        with raises(TimeoutError, "CONCLAVE_TLS_CA.*tls=False"):
+            connect(cell, timeout_s=STALL_S)
+        connect(cell, tls=False).close()
+
+
 def dropped_client(cell, _):
     before = set(threading.enumerate())
     connect(cell).children("/")
@@ -350,26 +326,6 @@ def acquire_and_release(client, other, path):
         lock.release()
     directory, _, name = path.rpartition("/")
     wait_for(lambda: name not in other.children(directory), 10, "the file is removed")
-
-
-@both_ways
-def discovery(client, other, path):
-    with client.watch_members(path) as watch:
-        with client.register(f"{path}/a", b"one"):
-            wait_for(lambda: watch.latest == {"a": b"one"}, 10, "the member appears")
-        expect(other.children(path) == [], "the file has outlived its registration")
-        wait_for(lambda: watch.latest == {}, 10, "the member disappears")
-
-
-def discovery_example(cell, _):
-    def instance(name):
-        return Program([sys.executable, ROOT / "examples/python/discovery.py", name, f"{name}:80"],
-                       Commands(cell).environment | {"PYTHONPATH": PACKAGE.name})
-
-    with instance("a") as first, instance("b") as second:
-        first.until("^{'a': b'a:80', 'b': b'b:80'}$")
-        second.process.send_signal(signal.SIGINT)
-        first.until("^{'a': b'a:80'}$")
 
 
 def permits_released_by_a_pool(cell, _):
@@ -477,9 +433,9 @@ def logins(*_):
 
 CASES = [zero_timeout, one_lock_object_in_two_threads, recreated_file, lost_gateway, late_gateway, gateway_manual, fork,
          fork_with_grpc, keyboard_interrupt, leaving_an_election, cancellation, blocked_event_loop, stubborn_leader,
-         reused_lock_object, clean_up, closing_under_a_lock, dropped_client, acquire_and_release, discovery,
-         discovery_example, permits_released_by_a_pool, block_that_changes_threads, exception_at_any_point,
-         failed_task_group, logins]
+         reused_lock_object, clean_up, closing_under_a_lock, dropped_client, acquire_and_release,
+         permits_released_by_a_pool, block_that_changes_threads, exception_at_any_point, failed_task_group, logins,
+         tls_from_the_environment, *discovery.CASES, *lock_objects.CASES]
 
 
 def main():

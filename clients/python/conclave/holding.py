@@ -159,28 +159,33 @@ class BaseLock:
         self._holds: List[Hold] = []
         self._latest: Optional[Hold] = None
         self._is_bound = False  # It stands for `_latest` only.
+        # These flows have ended an acquisition. The value is the grant of the last one, if that was lost.
+        self._ended: "weakref.WeakKeyDictionary[Flow, Optional[Grant]]" = weakref.WeakKeyDictionary()
 
     @property
     def held(self) -> bool:
         """Is false as soon as the lock may be lost. This sends no request."""
-        hold = self._hold()
+        hold = self._visible_hold()
         return hold is not None and hold.is_held()
 
     @property
     def lost(self) -> Lost:
-        hold = self._hold()
+        hold = self._visible_hold()
         return Lost([hold] if hold else [])
 
     @Computed
     def generation(self) -> int:
         """The fencing token, which increases whenever the free lock is acquired."""
-        hold = self._hold() or self._latest
+        hold = self._visible_hold()
+        if hold is None and not self._is_bound and (lost := self._ended.get(Flow.current())):
+            return lost.generation
+        hold = hold or self._latest
         return hold.grant.generation if hold else 0
 
     @Computed
     def sequencer(self) -> str:
         """The fencing token with the lock's path and mode, for a SequencerVerifier."""
-        hold = self._hold()
+        hold = self._visible_hold()
         return hold.grant.sequencer if hold else ""
 
     def __del__(self) -> None:
@@ -196,6 +201,16 @@ class BaseLock:
         if self._is_bound:
             return self._latest if self._latest in holds else None
         return self._own_hold() or next(iter(holds), None)
+
+    def _visible_hold(self, is_guard: bool = False) -> Optional[Hold]:
+        """Hides others' acquisitions from a caller that has lost its own, and for a guard, from any former holder.
+
+        A caller that has released the lock in order may still read `held`, to see whether another thread has it.
+        """
+        hold = self._hold()
+        if hold is None or self._is_bound or hold.owner is self._owner() or hold.flow is (flow := Flow.current()):
+            return hold
+        return None if flow in self._ended and (is_guard or self._ended[flow]) else hold
 
     def _own_hold(self) -> Optional[Hold]:
         owner = self._owner()
@@ -304,6 +319,7 @@ class BaseLock:
         if not hold.is_inherited():
             was_held = hold.is_held()
             outcome = hold.release()
+            self._ended[hold.flow] = None if was_held else hold.grant
             if self._backend.is_direct and not was_held:
                 reason = ("the client was closed" if self._backend.closed.is_set else
                           "its file was deleted or its holder was evicted" if hold.node.is_invalid() else

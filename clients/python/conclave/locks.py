@@ -38,7 +38,7 @@ class Locks:
     @property
     def lost(self) -> Lost:
         """Is set when one of them is about to be lost."""
-        holds = [hold for lock in self.locks if (hold := lock._hold())]
+        holds = [hold for lock in self.locks if (hold := lock._visible_hold())]
         return Lost(holds if len(holds) == len(self.locks) else [])
 
     @property

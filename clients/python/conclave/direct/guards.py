@@ -20,7 +20,7 @@ def sequencer_of(guard: Guard, name: str) -> str:
     if guard._shared if isinstance(guard, BaseLock) else is_shared(guard):
         raise CallError(Code.BAD_ARGUMENT, f"{name}: a guard needs an exclusive lock, and this one is shared")
     if isinstance(guard, BaseLock):
-        hold = guard._hold()
+        hold = guard._visible_hold(is_guard=True)
         guard = hold.grant.sequencer if hold and hold.is_held() else ""
     if not 0 < len(guard) <= SEQUENCER_LENGTH_MAX:
         raise LockLost(f"{name}: nothing was changed, because the guarding lock is not held")
@@ -36,7 +36,7 @@ async def delete(cell: Cell, name: str, guard: Guard, force: bool, until_s: Opti
     """A holder deletes through the handle of its lock, which works only while it holds the lock, in any release."""
     check_name(name)
     sequencer = sequencer_of(guard, name)
-    given = guard._hold() if isinstance(guard, BaseLock) and guard._backend is cell else None
+    given = guard._visible_hold(is_guard=True) if isinstance(guard, BaseLock) and guard._backend is cell else None
     for hold in given, HOLDS.get(key_of(cell, name)):
         if hold and hold.is_held() and split_cell(hold.name) == split_cell(name) and not hold.is_shared:
             assert isinstance(hold.node, DirectNode)

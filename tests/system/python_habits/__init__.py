@@ -1,0 +1,1 @@
+"""Cases and helpers of python_habits_test.py."""
