@@ -134,12 +134,12 @@ func (l *link) onMessage(message *wire.ServerMessage) error {
 	case message.GetAgain() != nil:
 		l.s.link = nil
 		l.s.client.announceState()
-		// The proxy may hang, so half of the time is kept for another one. A new master grants a whole lease.
-		left := l.s.lease
-		if len(l.s.calls.holders) > 0 && l.s.isSafe {
-			left = l.s.safeFor()
+		left := l.s.safeFor()
+		if len(l.s.calls.holders) > 0 { // The proxy may hang, so a holder keeps half of its time for another one.
+			left /= 2
 		}
-		l.conn.SetReadDeadline(time.Now().Add(clamp(left/2, helloTimeoutMin, grace)))
+		usual, _ := l.s.patience()
+		l.conn.SetReadDeadline(time.Now().Add(clamp(left, usual, grace)))
 		return errAgain
 	case message.GetKeepAlive() != nil:
 		return l.onKeepAlive(message.GetKeepAlive())

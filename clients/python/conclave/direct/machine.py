@@ -244,9 +244,9 @@ class Machine:
             self._locator.learn(message.members)
         elif kind == "again":  # A proxy has lost the master, and answers when it has found the next one.
             self.is_welcomed, self._began_s = False, self._now_s
-            # The proxy may hang, so half of the time is kept for another one. A new master grants a whole lease.
-            left_s = self.safe_until_s - self._now_s if self.calls.holders and self.is_safe else self.lease_s
-            self._overdue_s = self._now_s + max(left_s / 2, HELLO_MIN_S)
+            # The proxy may hang, so a holder keeps half of its time for another one.
+            left_s = (self.safe_until_s - self._now_s) / (2 if self.calls.holders else 1)
+            self._overdue_s = self._now_s + max(left_s, min(self._patience_s(), HELLO_MAX_S))
             self._send(hello=self._hello)
 
     def _on_session_over(self, over: Any) -> None:
