@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """Many sessions of the lock service at a cell of three, without proxies and with them.
 
-    ./dev bench proxies [--sessions 100000] [--proxies 0,5] [--idle 16] [--changes 3] [--kills 1] [--lease 12]
+    ./dev bench proxies [--sessions 100000] [--proxies 0,6] [--idle 16] [--changes 3] [--kills 1] [--lease 12]
 
 Every session is a client of the library with a connection of its own, and has one file open and cached.
 
@@ -116,7 +116,7 @@ def measure_kills(cell: Cell, proxies: list[int], loads: list[Load], kills: int)
         used = {pid: cpu_s(pid) - was for pid, was in before.items()}
         times.append(max(at for at, _ in back) - began)
         jeopardies += sum(counts[0] for _, counts in back)
-        connections.append(sum(counts[1] for _, counts in back))
+        connections.append(sum(counts[1] for _, counts in back[1:]))  # The first load is the writer, without a proxy.
         cpu["the next master"].append(max(used[pid] for pid in others))
         cpu["all proxies"].append(sum(used[pid] for pid in proxies))
         cpu["all clients"].append(sum(used[pid] for pid in clients))
@@ -183,7 +183,7 @@ def counts(text: str) -> list[int]:
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--sessions", type=positive, default=100_000)
-    parser.add_argument("--proxies", type=counts, default=[0, 5], metavar="N,...", help="one run for each number")
+    parser.add_argument("--proxies", type=counts, default=[0, 6], metavar="N,...", help="one run for each number")
     parser.add_argument("--idle", type=positive, default=16, metavar="SECONDS")
     parser.add_argument("--changes", type=positive, default=3)
     parser.add_argument("--kills", type=positive, default=1)

@@ -91,7 +91,10 @@ class ManySources final : public env::Network {
       return std::unexpected(os::errno_error(errno, "connect", to_string(address)));
     }
     os::set_tcp_options(fd.get(), {});
-    return std::make_unique<os::TcpStream>(world_.loop(), std::move(fd), address);
+    auto stream = std::make_unique<os::TcpStream>(world_.loop(), std::move(fd), address);
+    // Otherwise the input of thousands of sessions starves their timers and tasks, which one real client never sees.
+    stream->set_priority(env::Priority::client);
+    return stream;
   }
 
   os::World& world_;
