@@ -40,7 +40,7 @@ void add_hold_options(CommandLine* command, HoldArguments* arguments) {
   command
       ->add_option("--lock-delay", arguments->lock.hold.lock_delay,
                    "how long the lock stays unavailable after its holder's session expires, which a stopped command "
-                   "can use to clean up (default: 5s with --jeopardy stop, otherwise 0)")
+                   "can use to clean up (default: 0, but with --jeopardy stop 5s or --kill-after)")
       ->unit(settings::kMilliseconds)
       ->range(0, 60'000);
   command
@@ -65,11 +65,9 @@ InJeopardy jeopardy_of(std::string_view word) {
 int run_under_lock(CommandLine* command, const HoldArguments& arguments, CellOptions at) {
   LockOptions options = arguments.lock;
   options.hold.in_jeopardy = jeopardy_of(arguments.jeopardy);
-  if (command->given("--kill-after")) {
-    options.hold.kill_after = arguments.kill_after;
-  } else if (options.hold.in_jeopardy == InJeopardy::stop && !command->given("--lock-delay")) {
-    options.hold.lock_delay = kCleanUpTime;
-  }
+  if (command->given("--kill-after")) options.hold.kill_after = arguments.kill_after;
+  if (options.hold.in_jeopardy == InJeopardy::stop && !command->given("--lock-delay"))
+    options.hold.lock_delay = std::min(options.hold.kill_after.value_or(kCleanUpTime), Duration::seconds(60));
   options.hold.is_service = !options.identity.empty() && !has_terminal();
   at.unreachable = kLockFailed;
   at.ttl = arguments.ttl;
