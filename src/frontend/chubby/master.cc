@@ -66,6 +66,7 @@ env::Progress Master::take_over(Budget& budget) {
       sessions_[known.id] = {
           .lease = Duration::millis(known.timeout_ms), .identities = {}, .tenancy = new_tenancy(/*resumed=*/true)};
       leases_.take_over(known.id);
+      reaper_.take_over(known.id);
       if (!has_no_cache_mark(replica_.state().cell_secret(), known.id, known.password)) gate_.take_over(known.id);
     }
   }
@@ -119,6 +120,7 @@ void Master::end_session(SessionId id) {
   calls_.throttle().session_ended(id);
   calls_.handles().session_ended(id);
   gate_.ended(id);
+  reaper_.is_settled(id);
   calls_.sessions().ended(id, link);
   proxies_.release(id, {});  // behind the last message to its client
 }
@@ -128,7 +130,10 @@ void Master::on_keep_alive(SessionId id, const wire::KeepAlive& keep_alive) {
   if (!acted_on) return;
   gate_.acted_on(id, acted_on->dropped, acted_on->fail_over);
   const Route route = sessions_.at(id).route;
-  if (acted_on->fail_over) proxies_.release(id, route);
+  if (acted_on->fail_over) {
+    proxies_.release(id, route);
+    reaper_.is_settled(id);
+  }
   if (route.direct()) leases_.wait(id, keep_alive);
 }
 

@@ -70,9 +70,9 @@ Result<> Server::listen_at(env::Network& network, const env::Address& address) {
   return {};
 }
 
-void Server::forward_through(env::PeerNetwork& peers) {
-  tunnels_.emplace(executor_, peers, entropy_, [this](std::unique_ptr<env::Stream> stream) {
-    if (!listeners_.empty()) accept(std::move(stream));
+void Server::forward_through(env::PeerNetwork& peers, bool requires_tls) {
+  tunnels_.emplace(executor_, peers, entropy_, [this, requires_tls](std::unique_ptr<env::Stream> stream) {
+    if (!listeners_.empty() && (stream->encrypted() || !requires_tls)) accept(std::move(stream));
   });
 }
 

@@ -45,7 +45,7 @@ class Server final : public replica::ReplicaObserver, public replica::ChangeGate
   // Binds every address of the settings, for streams and for datagrams; all or none.
   Result<> listen(env::Network& network);
   // Lets clients reach the master through other replicas. `peers` outlives *this.
-  void forward_through(env::PeerNetwork& peers);
+  void forward_through(env::PeerNetwork& peers, bool requires_tls = false);
   std::vector<env::Address> addresses() const;
   // Stops listening and closes every connection.
   void stop();

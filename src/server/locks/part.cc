@@ -26,7 +26,7 @@ Result<> LocksPart::start() {
   const env::World env = world_.env();
   server_ =
       std::make_unique<frontend::chubby::Server>(env.clock, env.executor, env.entropy, replica_.port(), settings_);
-  server_->forward_through(env.peers);
+  server_->forward_through(env.peers, tls_.lock_service_requires_tls());
   return server_->listen(tls_.lock_service());
 }
 

@@ -33,7 +33,9 @@ std::vector<settings::Setting> chubby_section(LocksSettings& s) {
        "How long a waiting client has to take a free lock before the lock is offered to the next client.", 100,
        600'000},
       {"chubby.unopened_grace_ms", "", &s.options.unopened_grace, "ms",
-       "How long a new master keeps ephemeral nodes that no client has reopened.", 1'000, 3'600'000},
+       "How long a new master keeps ephemeral nodes that no client has reopened, while some clients have not "
+       "reconnected.",
+       1'000, 3'600'000},
       {"chubby.proxies", "", &s.options.proxies, "principals",
        "Proxies that the master trusts: `x509:SUBJECT` of a certificate, `ip:ADDRESS` or `ip:ADDRESS/BITS` (empty "
        "means none). A trusted proxy can act as any client."},

@@ -29,6 +29,7 @@ class TlsPart final : public Part {
   env::Network& clients();
   env::Network* encrypted();
   env::Network& lock_service();
+  bool lock_service_requires_tls() const { return settings_.lock_service == "only"; }
   // REQUIRES: TLS is offered.
   const tls::Context& context() const { return certificates_->context(); }
 

@@ -138,7 +138,7 @@ Request random_request(Random& r) {
   if (r.chance(1, 4)) {
     request.guard = {random_bytes(r, 40), Zxid(r.u64()), Zxid(r.u64())};
     std::erase(request.guard->path, '\0');  // A guard names a node that exists.
-    if (r.chance(1, 2)) request.guard->lock = {random_bytes(r, 40), r.chance(1, 2), Zxid(r.u64())};
+    if (r.chance(1, 2)) request.guard->lock = {random_bytes(r, 40), Zxid(r.u64())};
   }
   if (r.chance(1, 4)) request.call = random_call(r);
   return request;

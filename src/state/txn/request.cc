@@ -359,7 +359,6 @@ Bytes path_and_lock(const Guard& guard) {
   Encoder out(&bytes);
   out.u8(0);
   out.bytes(guard.lock->path);
-  out.boolean(guard.lock->exclusive);
   out.fixed(guard.lock->generation.value);
   return bytes;
 }
@@ -370,7 +369,7 @@ Guard get_guard(Decoder& in) {
   guard.path = both.substr(0, both.find('\0'));
   if (guard.path.size() < both.size()) {
     Decoder lock(both.substr(guard.path.size() + 1));
-    guard.lock = {.path = lock.string(), .exclusive = lock.boolean(), .generation = Zxid(lock.fixed<uint64_t>())};
+    guard.lock = {.path = lock.string(), .generation = Zxid(lock.fixed<uint64_t>())};
     if (!lock.done()) in.fault();
   }
   guard.instance = Zxid(in.fixed<uint64_t>());

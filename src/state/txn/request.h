@@ -187,10 +187,9 @@ using RequestBody =
 // What must hold, by the state as it will be, for a request to be looked at: its handle is that of one instance of a
 // node (CH-31), and a compare-and-swap of one content (CH-48).
 struct Guard {
-  // A sequencer that must be valid (CH-37); refused with lock_not_held.
+  // An exclusive lock that must be held (CH-37); refused with lock_not_held.
   struct Lock {
     std::string path;
-    bool exclusive = true;
     Zxid generation;
     friend bool operator==(const Lock&, const Lock&) = default;
   };

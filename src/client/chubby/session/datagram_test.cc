@@ -46,6 +46,19 @@ TEST_F(DatagramTest, CH_98_TheyKeepASessionWhoseStreamIsLost) {
   EXPECT_LT(replica.lease_requests.size(), 14u);
 }
 
+TEST_F(DatagramTest, AClientLeavesAProxyThatHangsAfterAgainBeforeItsLeaseEnds) {
+  start_and_fall_silent();
+  settle(Duration::seconds(4));
+  wire::ServerMessage again;
+  again.mutable_again();
+  replica.send(again);
+  settle(Duration::seconds(5));
+  EXPECT_EQ(replica.hellos.size(), 2u);
+  EXPECT_EQ(replica.connections, 1u);
+  settle(Duration::millis(3'100));
+  EXPECT_EQ(replica.connections, 2u);
+}
+
 TEST_F(DatagramTest, CH_98_TheyAreSentAgainUntilOneIsAnswered) {
   start_and_fall_silent();
   ASSERT_TRUE(asked(5));

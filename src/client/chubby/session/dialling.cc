@@ -104,9 +104,9 @@ void Dialling::welcomed(Duration lease) {
   balancer_patience_ = std::max({lease / 60, kPatienceMin, (clock_.now() - attempt_began_) * 3});
 }
 
-void Dialling::wait_again(Duration lease) {
+void Dialling::wait_again(Duration most) {
   attempt_began_ = clock_.now();
-  timer_.arm(std::max(lease, patience_), [this, attempt = attempt_] {
+  timer_.arm(std::max(most, patience_), [this, attempt = attempt_] {
     user_.check_time();
     if (attempt == attempt_) on_timeout(/*was_brief=*/false);
   });

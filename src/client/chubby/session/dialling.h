@@ -48,8 +48,8 @@ class Dialling {
   void stop();
   // Hello was answered, by the master. A short `lease` shortens the timeouts of the next search.
   void welcomed(Duration lease);
-  // A proxy has asked for Hello again on this connection, and may take up to a lease to answer.
-  void wait_again(Duration lease);
+  // A proxy has asked for Hello again on this connection, and may take long to answer.
+  void wait_again(Duration most);
 
   // Null between connections.
   Link* link() const { return link_.get(); }

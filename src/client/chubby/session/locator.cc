@@ -43,6 +43,9 @@ bool Locator::may_be_behind_balancer() const {
 
 env::Address Locator::next(bool may_bypass_proxy) {
   if (last_.port != 0 && !is_configured(last_)) has_tried_direct_ = true;
+  if (!std::exchange(is_answered_, false) && !lists(unreached_, last_) && unreached_.size() < kLearnedMax)
+    unreached_.push_back(last_);
+  asks_again_ = std::exchange(will_ask_again_, false);
   if (hint_) {
     last_ = *std::exchange(hint_, std::nullopt);
     return last_;
@@ -87,6 +90,7 @@ void Locator::named(env::Address master) {
 }
 
 void Locator::succeeded() {
+  if (!asks_again_) unreached_.clear();
   has_tried_direct_ = true;
   attempts_ = 0;
   hops_ = 0;
@@ -97,6 +101,8 @@ void Locator::succeeded() {
 
 void Locator::note_answer() {
   unanswered_ = 0;
+  is_answered_ = true;
+  std::erase(unreached_, last_);
   if (members_->silent == last_) members_->silent = {};
   if (is_configured(last_)) return;
   reaches_members_ = true;
@@ -140,7 +146,13 @@ void Locator::redirected(const wire::Elsewhere& message) {
   }
   if (message.master_host().empty() || message.master_port() > UINT16_MAX) return;
   env::Address master{.host = message.master_host(), .port = static_cast<uint16_t>(message.master_port())};
-  if (configured_only_ == 0 || is_configured(master)) named(std::move(master));
+  const bool can_forward = is_answered_ && !message.members().relayed() && !wants_forwarding();
+  if (can_forward && lists(unreached_, master)) {
+    will_ask_again_ = true;
+    hint_ = last_;
+  } else if (configured_only_ == 0 || is_configured(master)) {
+    named(std::move(master));
+  }
 }
 
 void Locator::learn(const wire::Members& members) {

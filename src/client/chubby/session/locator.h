@@ -54,8 +54,10 @@ class Locator {
   bool is_configured(const env::Address& address) const;
   // The members have other addresses than the configured ones, and none of those has ever answered.
   bool may_be_behind_balancer() const;
-  // Whether the replica asked last should forward the client. A new client first tries the master's own address.
-  bool wants_forwarding() const { return may_be_behind_balancer() && is_configured(last_) && has_tried_direct_; }
+  // Whether the replica asked last should forward the client, which first tries the master's own address.
+  bool wants_forwarding() const {
+    return asks_again_ || (may_be_behind_balancer() && is_configured(last_) && has_tried_direct_);
+  }
 
  private:
   void update_order(bool may_bypass_proxy);
@@ -69,10 +71,13 @@ class Locator {
   Random random_;
   env::Address last_;
   std::optional<env::Address> hint_;
-  bool is_vouched_for_ = false;    // last_ is configured, or a member of the cell has named it
-  bool reaches_members_ = false;   // an address that is not configured has answered
-  bool has_tried_direct_ = false;  // or has had a lease, which leaves no time for that
-  size_t configured_only_ = 0;     // attempts that are left until the other addresses are tried again
+  std::vector<env::Address> unreached_;               // Their last attempts got no answer.
+  bool is_answered_ = true;                           // the last attempt
+  bool will_ask_again_ = false, asks_again_ = false;  // for forwarding, at a replica that has named an unreached master
+  bool is_vouched_for_ = false;                       // last_ is configured, or a member of the cell has named it
+  bool reaches_members_ = false;                      // an address that is not configured has answered
+  bool has_tried_direct_ = false;                     // or has had a lease, which leaves no time for that
+  size_t configured_only_ = 0;  // attempts that are left until the other addresses are tried again
   size_t position_ = 0;
   size_t attempts_ = 0;    // of the rotation, since the last success
   size_t hops_ = 0;        // named ones, since the last attempt of the rotation

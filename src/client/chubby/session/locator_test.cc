@@ -86,6 +86,21 @@ TEST_F(LocatorTest, M1_ALoadBalancerIsAskedAgainIfTheNamedMasterIsUnreachable) {
   EXPECT_EQ(asked, "ax" + std::string(20, 'a') + "x");
 }
 
+TEST_F(LocatorTest, AReplicaThatNamesAnUnreachableMasterIsAskedToForward) {
+  Locator all({{"a", 1}, {"b", 1}}, 1);
+  const auto ask = [&] {
+    const std::string host = all.next().host;
+    return all.wants_forwarding() ? host + "+" : host;
+  };
+  if (ask() == "b") ask();
+  std::string asked = ask();
+  all.redirected(elsewhere(members("ab"), "a"));
+  asked += ask();
+  all.redirected(elsewhere(members("ab"), "a"));
+  asked += ask();
+  EXPECT_EQ(asked, "bb+a") << "a replica of an earlier release does not forward";
+}
+
 TEST_F(LocatorTest, OnlyALockHolderBypassesItsProxy) {
   wire::Members relayed = members("xy");
   relayed.set_relayed(true);

@@ -49,7 +49,9 @@ void Session::on_message(const wire::ServerMessage& message, const wire::LongDir
 void Session::on_again() {
   CONCLAVE_PROBE("chubby-client.hello-again");
   forget_connection();
-  dialling_.wait_again(keep_alives_.length());
+  // The proxy may hang, so a holder keeps time to find another one before its work must stop.
+  const Duration left = keep_alives_.lease().end() - clock_.now();
+  dialling_.wait_again(holds_lock() ? left / 2 : left);
   on_connected();
 }
 

@@ -5,6 +5,7 @@
 #include "base/probe.h"
 #include "commit/record.h"
 #include "frontend/chubby/costs.h"
+#include "wire/chubby/sequencer.h"
 
 namespace conclave::frontend::chubby {
 
@@ -121,6 +122,9 @@ env::Progress Calls::continue_long_calls(Budget& budget) {
 }
 
 void Calls::dispatch(const AskedPtr& asked) {
+  // The sequencer of a shared lock stays valid after its holder has left, as long as there is another reader.
+  if (const auto guard = Sequencer::parse(asked->call.sequencer()); guard && !guard->exclusive)
+    return replies_.answer(*asked, wire::BAD_ARGUMENT, "only an exclusive lock can guard a write");
   switch (asked->call.body_case()) {
     case wire::Call::kOpen:
       return open_calls_.open(asked);

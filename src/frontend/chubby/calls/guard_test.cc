@@ -26,6 +26,9 @@ TEST_F(ChubbyTest, AGuardedChangeIsMadeOnlyWhileItsLockIsHeld) {
   EXPECT_EQ(contents("/data") + contents("/new"), "one(none)");
   EXPECT_EQ(holder.call(guarded(create, second)).code(), wire::OK);
   EXPECT_EQ(holder.call(guarded(TestClient::delete_call(2), second)).code(), wire::OK);
+  holder.release(1);
+  const std::string shared = holder.acquire(1, /*shared=*/true).acquired().sequencer();
+  EXPECT_EQ(holder.call(guarded(TestClient::set_call(1, "x"), shared)).code(), wire::BAD_ARGUMENT);
 }
 
 TEST_F(ChubbyTest, AGuardSeesAReleaseThatIsNotAppliedYet) {

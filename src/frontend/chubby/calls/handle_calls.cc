@@ -22,6 +22,7 @@ bool HandleCalls::was_closed(SessionId session, uint64_t handle) const {
 
 bool HandleCalls::reopen(const Asked& asked, wire::Reply* reply, Budget& budget) {
   const auto& presented = asked.call.reopen().handles();
+  reaper_.on_reopen();
   for (int n = reply->reopened().codes_size(); n < presented.size(); ++n, budget.spend(5 * cost::kUpdate)) {
     if (budget.is_spent()) return false;
     reply->mutable_reopened()->add_codes(reopen(asked.session, presented[n]));

@@ -277,13 +277,15 @@ TEST_F(FailOverTest, CH_77_8_ALockOfAHandleThatComesBackIsStillHeld) {
   EXPECT_EQ(first.acquire(2).acquired().sequencer(), sequencer);
 }
 
-TEST_F(FailOverTest, CH_77_9_AfterAMinuteEphemeralNodesThatNobodyHasOpenGo) {
+TEST_F(FailOverTest, CH_77_9_EphemeralNodesThatNobodyHasOpenGoWhenAllSessionsAreBackOrOver) {
   wire::Call made = TestClient::open_call(5, "/d/e", kWrite, wire::Open::MUST);
   made.mutable_open()->set_ephemeral(true);
   ASSERT_EQ(one->call(made).code(), wire::OK);
   fail_over();
-  TestClient first = come_back(*one), second = come_back(*two);
-  advance(Duration::seconds(59));
+  TestClient second = come_back(*two);
+  advance(Duration::seconds(10));
+  expire(*one);
+  advance(Duration::seconds(1));
   EXPECT_TRUE(exists("/d/e"));
   advance(Duration::seconds(2));
   EXPECT_FALSE(exists("/d/e"));

@@ -63,7 +63,7 @@ TEST_F(EphemeralTest, CH_23_AnyoneMayDeleteIt) {
   EXPECT_TRUE(exists("/e")) << "it is another instance";
 }
 
-TEST_F(EphemeralTest, CH_77_InItsFirstMinuteAMasterDeletesOnlyWhatWasCreatedUnderIt) {
+TEST_F(EphemeralTest, CH_77_ANewMasterAtFirstDeletesOnlyWhatWasCreatedUnderIt) {
   const wire::Handle earlier = make(*one, 1, "/e").opened().handle();
   fail_over();
   expire(*two);
@@ -75,7 +75,7 @@ TEST_F(EphemeralTest, CH_77_InItsFirstMinuteAMasterDeletesOnlyWhatWasCreatedUnde
   executor.run();
   EXPECT_FALSE(exists("/new"));
   EXPECT_TRUE(exists("/e")) << "somebody else may have it open, and not have said so yet";
-  advance(Duration::seconds(61));
+  advance(Duration::seconds(3));
   EXPECT_FALSE(exists("/e"));
 }
 
@@ -98,8 +98,9 @@ TEST_F(EphemeralTest, CH_77_WhatIsPresentedInTimeStays) {
   const wire::Handle handle = make(*one, 1, "/e").opened().handle();
   fail_over();
   expire(*two);
-  TestClient again = come_back(*one);
   advance(Duration::seconds(50));
+  TestClient again = come_back(*one);
+  advance(Duration::seconds(1));
   EXPECT_THAT(again.reopen({handle}), ElementsAre(wire::OK));
   advance(Duration::seconds(30));
   EXPECT_TRUE(exists("/e"));

@@ -19,7 +19,11 @@ Reaper::Reaper(env::Executor& executor, replica::ReplicaPort& replica, const Ser
            [this](Budget& budget) { return review_all(budget); }) {}
 
 void Reaper::on_tick(Instant now) {
-  if (now < next_review_) return;
+  // A client with very many handles may still be sending them after its acknowledgement.
+  constexpr Duration kQuiet = Duration::seconds(2);
+  if (!quiet_since_ && absent_.empty()) quiet_since_ = now;
+  const bool knows_all_handles = quiet_since_ && now - *quiet_since_ >= kQuiet;
+  if (now < next_review_ && (reaps_ || !knows_all_handles)) return;
   reaps_ = true;
   steps_.reach(FailOverStep::reaping);
   next_review_ = now + grace_;  // again, for what could not be decided

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "absl/container/btree_map.h"
+#include "absl/container/btree_set.h"
 #include "base/alive.h"
 #include "base/task.h"
 #include "env/jobs.h"
@@ -17,12 +18,16 @@ namespace conclave::frontend::chubby {
 
 class Reaper {
  public:
-  // `grace`: how long a new master waits for the handles of before (CH-77, step 9).
+  // `grace`: how long a new master waits at most for the handles of before (CH-77, step 9).
   Reaper(env::Executor& executor, replica::ReplicaPort& replica, const ServedHandles& handles, FailOverSteps& steps,
          Epoch epoch, Duration grace);
 
+  void take_over(SessionId session) { absent_.insert(session); }
   // The master knows what earlier ones did.
   void begin(Instant now) { next_review_ = now + grace_; }
+  // The session has ended, or has acknowledged the failover, which a client does after it has sent its handles.
+  void is_settled(SessionId session) { absent_.erase(session); }
+  void on_reopen() { quiet_since_.reset(); }
   void on_tick(Instant now);
   // The last handle on this node may be gone.
   void review(const std::string& path, Zxid instance);
@@ -43,7 +48,9 @@ class Reaper {
   FailOverSteps& steps_;
   const Epoch epoch_;
   const Duration grace_;
-  bool reaps_ = false;  // who has such nodes open has had the time to say so
+  absl::btree_set<SessionId> absent_;   // of earlier masters, and not settled
+  std::optional<Instant> quiet_since_;  // None is absent, and no handle has been presented.
+  bool reaps_ = false;                  // who has such nodes open has had the time to say so
   Instant next_review_{INT64_MAX};
   absl::btree_map<std::string, std::vector<Task>> reaping_;  // names, and who waits until it is settled
   std::optional<std::string> last_reviewed_;                 // nothing: no review of all nodes is running

@@ -38,7 +38,7 @@ void Requests::propose(const AskedPtr& asked, state::RequestBody body, std::opti
   if (const std::string& text = asked->call.sequencer(); !text.empty()) {
     const auto sequencer = Sequencer::parse(text).value_or(Sequencer{.path = "/"});  // never valid
     if (!request.guard) request.guard.emplace();
-    request.guard->lock = {sequencer.path, sequencer.exclusive, Zxid(sequencer.generation)};
+    request.guard->lock = {sequencer.path, Zxid(sequencer.generation)};
   }
   if (!decides(request)) {
     request.call = {.number = asked->call.number(), .answered_below = asked->call.answered_below()};

@@ -15,6 +15,7 @@ using conclave::wire::peer::TunnelOpen;
 constexpr uint64_t kWindowBytes = 128 << 10;
 constexpr size_t kPieceBytes = 32 << 10;
 constexpr size_t kLinkBacklogBytes = 256 << 10;
+constexpr Duration kLinger = Duration::seconds(5);
 constexpr Duration kBacklogPause = Duration::millis(2);
 
 }  // namespace
@@ -29,7 +30,10 @@ class Tunnels::Stream final : public env::Stream {
         encrypted_(client.encrypted) {
     tunnels_.streams_[key_] = this;
   }
-  ~Stream() override { leave(); }
+  ~Stream() override {
+    tunnels_.executor_.cancel(linger_);
+    leave();
+  }
 
   void set_handler(env::StreamHandler* handler) override { handler_ = handler; }
   void write(Bytes bytes) override {
@@ -42,7 +46,10 @@ class Tunnels::Stream final : public env::Stream {
   void pause_reading() override { is_paused_ = true; }
   void resume_reading() override { is_paused_ = false, wake(); }
   void end_data() override { close_after_writes(); }
-  void close_after_writes() override { is_closing_ = true, wake(); }
+  void close_after_writes() override {
+    if (!std::exchange(is_closing_, true)) linger();
+    wake();
+  }
   bool encrypted() const override { return encrypted_; }
   const env::Address& peer() const override { return peer_; }
   std::string certified_subject() const override { return subject_; }
@@ -82,6 +89,13 @@ class Tunnels::Stream final : public env::Stream {
   }
 
  private:
+  // A client that does not read at all is given up, as on a socket.
+  void linger() {
+    linger_ = tunnels_.executor_.schedule(kLinger, [this, before = sent_] {
+      linger_ = 0;
+      sent_ > before ? linger() : end("the client does not read its responses");
+    });
+  }
   bool owes_acknowledgement() const { return !is_paused_ && received_ - taken_ >= kWindowBytes / 4; }
   void wake() {
     if (!std::exchange(is_due_, true)) tunnels_.enqueue(key_);
@@ -116,6 +130,7 @@ class Tunnels::Stream final : public env::Stream {
   size_t front_sent_ = 0, unsent_ = 0;
   uint64_t sent_ = 0, acknowledged_ = 0, received_ = 0, taken_ = 0;
   const char* why_ended_ = nullptr;
+  env::TimerId linger_ = 0;
   bool is_paused_ = false, is_closing_ = false, is_due_ = false, has_left_ = false;
 };
 

@@ -116,6 +116,25 @@ TEST_F(ForwardingTest, TheConnectionEndsWithTheMasterTheLinkOrADroppedFrame) {
   }
 }
 
+TEST_F(ForwardingTest, AMasterThatRequiresTlsTakesNoPlaintextClient) {
+  server->forward_through(at_master, /*requires_tls=*/true);
+  EXPECT_TRUE(greet().closed());
+}
+
+TEST_F(ForwardingTest, TheMasterDropsAnExpiredClientThatTakesNoResponses) {
+  TestClient client = greet();
+  ASSERT_TRUE(client.welcomed());
+  call(client, TestClient::open_call(1, "/f", kReadWrite, wire::Open::MUST));
+  call(client, TestClient::set_call(1, std::string(wire::kFileBytesMax, 'x')));
+  client.ask(TestClient::get_call(1));
+  for (const Bytes& frame : std::exchange(at_follower.frames, {})) at_master.deliver(kFollower, frame);
+  executor.run();
+  expire(client);
+  EXPECT_EQ(server->figures().connections, 1);
+  advance(Duration::seconds(11));
+  EXPECT_EQ(server->figures().connections, 0);
+}
+
 TEST_F(ForwardingTest, ASlowLinkHoldsClientsBack) {
   std::vector<TestClient> clients;
   while (clients.size() < 10) {

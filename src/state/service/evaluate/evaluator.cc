@@ -121,8 +121,8 @@ struct Evaluator::Impl {
     NodeState scratch;
     if (guard.lock) {
       const NodeState* const locked = overlay.find(guard.lock->path, &scratch);
-      const LockMode mode = guard.lock->exclusive ? LockMode::exclusive : LockMode::shared;
-      if (locked == nullptr || locked->lock == nullptr || !locked->lock->confirms(mode, guard.lock->generation))
+      if (locked == nullptr || locked->lock == nullptr ||
+          !locked->lock->confirms(LockMode::exclusive, guard.lock->generation))
         return Code::lock_not_held;
       if (guard.path.empty()) return Code::ok;
     }
