@@ -129,7 +129,7 @@ def unreachable_master(_, steps):
                    for number, replica in cell.replicas.items()}
         cell.begin()
         follower = cell.followers()[0]
-        play(scene, DIRECT, cell, steps)
+        play(scene, KINDS, cell, steps)
 
 
 @case()
@@ -154,7 +154,7 @@ def proxy_keeps_its_connections(stage, path):
         client("fenced", *sequencer, f"{path}-file", "late", fails="lock_not_held")
 
 
-@case(DIRECT)
+@case()
 def proxy_that_hangs_in_a_failover(stage, path):
     """A proxy asks for a new handshake and never answers it. The holder must leave it in time."""
     relay = stage.enter_context(LockRelay(stage.cell))
