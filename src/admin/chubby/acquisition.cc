@@ -194,7 +194,8 @@ void Acquisition::failed(const std::string& name, const chubby::CallError& error
     return start_again(name, "the session expired while this command was waiting", Duration::millis(100));
   }
   run_.complain(Run::text_of(name, error, /*making=*/true));
-  if (error.code == CallCode::session_expired && !run_.client().was_refused() && !options_.attempt && round_ > 0) {
+  if (error.code == CallCode::session_expired && !run_.client().was_refused() && !options_.attempt &&
+      (round_ > 0 || options_.patience)) {
     return start_again(name, "a new session could not be opened", Duration::seconds(1));
   }
   const bool held = error.code == CallCode::lock_held || error.code == CallCode::lock_delayed;

@@ -40,7 +40,7 @@ chubby::Options client_options(const CellOptions& options, std::shared_ptr<const
   out.replicas = options.servers;
   out.encryption = std::move(encryption);
   out.cell = options.cell;
-  out.first_contact = std::max(out.grace, options.patience);  // a command has a patience of its own
+  out.first_contact = out.grace;  // a command has a patience of its own
   out.user = options.user;
   out.password = options.password;
   if (!options.password_file.empty()) {

@@ -192,7 +192,7 @@ void Session::check_time() {
 void Session::check_opening(Instant now) {
   const Duration waited = now - opening_since_;
   const bool in_vain = waited >= options_.first_contact && met_nobody();
-  if (!in_vain && waited < std::max(options_.grace, options_.first_contact)) return;
+  if (!in_vain && waited < options_.grace) return;
   finish(SessionState::none,
          {.code = CallCode::session_expired,
           .message = (in_vain ? "no server of the cell answers: " : "no master was found: ") + last_failure()});
@@ -202,7 +202,7 @@ void Session::arm_state_timer() {
   Instant at = keep_alives_.lease().end();
   if (state_ == SessionState::opening) {
     const Instant contact = opening_since_ + options_.first_contact;
-    at = opening_since_ + std::max(options_.grace, options_.first_contact);
+    at = opening_since_ + options_.grace;
     if (clock_.now() < contact) at = std::min(at, contact);
   }
   if (state_ == SessionState::jeopardy) at = keep_alives_.lease().grace_end();
