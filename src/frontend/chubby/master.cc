@@ -120,7 +120,7 @@ void Master::end_session(SessionId id) {
   calls_.throttle().session_ended(id);
   calls_.handles().session_ended(id);
   gate_.ended(id);
-  reaper_.is_settled(id);
+  reaper_.settle(id, clock_.now());
   calls_.sessions().ended(id, link);
   proxies_.release(id, {});  // behind the last message to its client
 }
@@ -132,7 +132,8 @@ void Master::on_keep_alive(SessionId id, const wire::KeepAlive& keep_alive) {
   const Route route = sessions_.at(id).route;
   if (acted_on->fail_over) {
     proxies_.release(id, route);
-    reaper_.is_settled(id);
+    // A client in jeopardy sends its handles only now, and a slow link can delay them for as long as its KeepAlives.
+    reaper_.settle(id, clock_.now() + sessions_.at(id).lease);
   }
   if (route.direct()) leases_.wait(id, keep_alive);
 }

@@ -283,7 +283,7 @@ TEST_F(FailOverTest, CH_77_9_EphemeralNodesThatNobodyHasOpenGoWhenAllSessionsAre
   ASSERT_EQ(one->call(made).code(), wire::OK);
   fail_over();
   TestClient second = come_back(*two);
-  advance(Duration::seconds(10));
+  advance(Duration::seconds(20));
   expire(*one);
   advance(Duration::seconds(1));
   EXPECT_TRUE(exists("/d/e"));

@@ -75,7 +75,7 @@ TEST_F(EphemeralTest, CH_77_ANewMasterAtFirstDeletesOnlyWhatWasCreatedUnderIt) {
   executor.run();
   EXPECT_FALSE(exists("/new"));
   EXPECT_TRUE(exists("/e")) << "somebody else may have it open, and not have said so yet";
-  advance(Duration::seconds(3));
+  advance(Duration::seconds(15));
   EXPECT_FALSE(exists("/e"));
 }
 
@@ -98,9 +98,9 @@ TEST_F(EphemeralTest, CH_77_WhatIsPresentedInTimeStays) {
   const wire::Handle handle = make(*one, 1, "/e").opened().handle();
   fail_over();
   expire(*two);
-  advance(Duration::seconds(50));
+  advance(Duration::seconds(40));
   TestClient again = come_back(*one);
-  advance(Duration::seconds(1));
+  advance(Duration::seconds(11));
   EXPECT_THAT(again.reopen({handle}), ElementsAre(wire::OK));
   advance(Duration::seconds(30));
   EXPECT_TRUE(exists("/e"));

@@ -18,10 +18,14 @@ Reaper::Reaper(env::Executor& executor, replica::ReplicaPort& replica, const Ser
       job_(executor, "deleting ephemeral files that no client has open",
            [this](Budget& budget) { return review_all(budget); }) {}
 
+void Reaper::settle(SessionId session, Instant handles_due) {
+  if (absent_.erase(session) > 0) handles_due_ = std::max(handles_due_, handles_due);
+}
+
 void Reaper::on_tick(Instant now) {
-  // A client with very many handles may still be sending them after its acknowledgement.
+  // A client with very many handles sends them in several calls.
   constexpr Duration kQuiet = Duration::seconds(2);
-  if (!quiet_since_ && absent_.empty()) quiet_since_ = now;
+  if (!quiet_since_ && absent_.empty() && now >= handles_due_) quiet_since_ = now;
   const bool knows_all_handles = quiet_since_ && now - *quiet_since_ >= kQuiet;
   if (now < next_review_ && (reaps_ || !knows_all_handles)) return;
   reaps_ = true;

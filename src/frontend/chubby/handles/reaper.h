@@ -25,8 +25,8 @@ class Reaper {
   void take_over(SessionId session) { absent_.insert(session); }
   // The master knows what earlier ones did.
   void begin(Instant now) { next_review_ = now + grace_; }
-  // The session has ended, or has acknowledged the failover, which a client does after it has sent its handles.
-  void is_settled(SessionId session) { absent_.erase(session); }
+  // The session has acknowledged the failover, or has ended. Its handles may be on their way until `handles_due`.
+  void settle(SessionId session, Instant handles_due);
   void on_reopen() { quiet_since_.reset(); }
   void on_tick(Instant now);
   // The last handle on this node may be gone.
@@ -50,7 +50,8 @@ class Reaper {
   const Duration grace_;
   absl::btree_set<SessionId> absent_;   // of earlier masters, and not settled
   std::optional<Instant> quiet_since_;  // None is absent, and no handle has been presented.
-  bool reaps_ = false;                  // who has such nodes open has had the time to say so
+  Instant handles_due_{INT64_MIN};
+  bool reaps_ = false;  // who has such nodes open has had the time to say so
   Instant next_review_{INT64_MAX};
   absl::btree_map<std::string, std::vector<Task>> reaping_;  // names, and who waits until it is settled
   std::optional<std::string> last_reviewed_;                 // nothing: no review of all nodes is running
