@@ -41,7 +41,7 @@ endforeach()
 configure_file(packaging/prometheus/alerts.yml share/conclave/alerts.yml COPYONLY)
 # Man pages and completion, which the programs have written when they were built (src/cli/manual).
 install(DIRECTORY ${CMAKE_BINARY_DIR}/share/ DESTINATION ${CMAKE_INSTALL_DATADIR} OPTIONAL)
-install(FILES LICENSE TYPE DOC)
+install(FILES CHANGELOG.md LICENSE TYPE DOC)
 install(DIRECTORY docs/ TYPE DOC FILES_MATCHING PATTERN "*.md" PATTERN "*.png" PATTERN "requirements" EXCLUDE PATTERN "adr" EXCLUDE PATTERN "plots" EXCLUDE)
 
 include(cmake/client_headers.cmake)

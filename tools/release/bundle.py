@@ -98,6 +98,7 @@ def stage_manual(build: pathlib.Path, top: pathlib.Path) -> None:
     shutil.copytree(build / "share", top / "share")
     shutil.copytree(ROOT / "docs", top / "share/doc/conclave",
                     ignore=shutil.ignore_patterns("requirements", "adr", "plots", "*.toml"))
+    copy(ROOT / "CHANGELOG.md", top / "share/doc/conclave" / "CHANGELOG.md")
     for page in (top / "share/doc/conclave").rglob("*.md"):
         unlink_absent_files(page)
     for pattern in SERVICE_FILES:
