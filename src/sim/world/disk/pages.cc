@@ -24,6 +24,8 @@ void Pages::write(uint64_t offset, BytesView bytes) {
   while (!bytes.empty()) {
     const uint64_t within = offset % kPage;
     const auto n = static_cast<size_t>(std::min<uint64_t>(bytes.size(), kPage - within));
+    // A write of a whole page needs neither zeroes nor a copy of the old contents.
+    if (n == kPage) pages_[offset / kPage] = std::make_shared_for_overwrite<Page>();
     std::memcpy(own(offset / kPage).data() + within, bytes.data(), n);
     bytes.remove_prefix(n);
     offset += n;
