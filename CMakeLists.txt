@@ -1,5 +1,8 @@
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(conclave VERSION 0.3.0 LANGUAGES CXX)
+
+include(cmake/compiler.cmake)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)  # No source uses modules, and the scan would preprocess each one twice.
 
 if(NOT PROJECT_IS_TOP_LEVEL)
   include(cmake/client.cmake)
@@ -19,7 +22,6 @@ option(CONCLAVE_FUZZ "Build the fuzzers of tests/fuzz, and everything else such 
 option(CONCLAVE_ONE_PROGRAM "Link the commands that need no optional library into the program conclave" OFF)
 
 include(cmake/toolchain.cmake)
-include(cmake/nodiscard.cmake)
 include(cmake/profile.cmake)
 include(cmake/dependencies.cmake)
 include(cmake/modules.cmake)

@@ -6,7 +6,7 @@
 #   test   -Og   other unit tests; their precompiled headers include GoogleTest
 #
 # The levels apply to the build type RelWithDebInfo, which the preset `release` has. Each has precompiled headers of its
-# own, because g++ 14 refuses a header that was precompiled at another level.
+# own, because GCC refuses a header that was precompiled at another level.
 #
 # A source still includes what it uses: the preset `debug` builds without precompiled headers. So does the preset `clang`,
 # whose precompiled headers would contain the checkout's path and keep two clones from sharing the compiler cache.
@@ -16,7 +16,7 @@ set(CONCLAVE_PCH_HEADERS
     <span> <string> <string_view> <unordered_map> <utility> <variant> <vector> <fmt/format.h>)
 
 set(CONCLAVE_OPTIONS_cold -O1)
-set(CONCLAVE_OPTIONS_test -Og -g0 $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>)
+set(CONCLAVE_OPTIONS_test -Og -g0)
 if(CONCLAVE_MOLD AND NOT CONCLAVE_PROFILE)  # See conclave_link_fastest_first().
   set(CONCLAVE_OPTIONS_slow ${CONCLAVE_OPTIONS_test})
 else()

@@ -26,21 +26,21 @@ cmake_host_system_information(RESULT system QUERY DISTRIB_ID)
 cmake_host_system_information(RESULT release QUERY DISTRIB_VERSION_ID)
 set(tested OFF)
 if("${system} ${release} ${CMAKE_SYSTEM_PROCESSOR} ${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}"
-   MATCHES "^debian 12 x86_64 (GNU 12|Clang 19)[.]")
+   MATCHES "^debian 12 x86_64 (GNU 16|Clang 22)[.]")
   set(tested ON)
 endif()
 option(CONCLAVE_WERROR "Treat warnings as errors" ${tested})
 add_compile_options(-Wall -Wextra -Wconversion -Wshadow $<$<BOOL:${CONCLAVE_WERROR}>:-Werror>
   -Wno-missing-field-initializers)
+add_compile_options(-Wno-cpp)  # Debian's Abseil includes <ciso646>, for which libstdc++ has a #warning.
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
-  # g++ 12 reports these wrongly inside an inlined std::string (GCC bugs 105329, 105651); clang-tidy and the address
-  # sanitizer look for the real ones.
-  add_compile_options(-Wno-array-bounds -Wno-restrict -Wno-stringop-overflow -Wno-stringop-overread)
+  # GCC reports these wrongly in inlined code of std::string, std::optional and std::variant (GCC bugs 105651, 105562).
+  # clang-tidy and the address sanitizer look for the real ones.
+  add_compile_options(-Wno-array-bounds -Wno-stringop-overflow -Wno-stringop-overread -Wno-maybe-uninitialized)
 endif()
 if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
-  # The headers of libstdc++ 12 use what they call deprecated (std::get_temporary_buffer, in stable_sort).
   # Unlike that of g++, the -Wconversion of clang covers signs; both are to take the same code.
-  add_compile_options(-Wno-deprecated-declarations -Wno-sign-conversion)
+  add_compile_options(-Wno-sign-conversion)
 endif()
 add_compile_options(-fno-omit-frame-pointer -fstack-protector-strong)
 if(CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
@@ -59,10 +59,6 @@ endif()
 add_compile_options(-fPIE)
 add_link_options(-pie -Wl,-z,relro -Wl,-z,now)
 
-if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND (CONCLAVE_SANITIZE OR CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 13))
-  # g++ 14 reports this wrongly for std::optional and std::variant, and so does g++ 12 with a sanitizer (GCC bug 105562).
-  add_compile_options(-Wno-maybe-uninitialized)
-endif()
 if(CONCLAVE_SANITIZE STREQUAL "address+undefined")
   add_compile_options(-fsanitize=address,undefined -fno-sanitize-recover=undefined)
   add_link_options(-fsanitize=address,undefined)

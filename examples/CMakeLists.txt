@@ -3,7 +3,7 @@
 #   cmake -S examples -B build/examples && cmake --build build/examples
 #
 # An installed Conclave is used if there is one (-DCMAKE_PREFIX_PATH=/opt/conclave), else the client is compiled, too.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(conclave_examples LANGUAGES CXX)
 
 include(FetchContent)

@@ -1,4 +1,7 @@
-# Tests cmake/nodiscard.cmake. The library shows that the file compiles as long as it discards nothing.
+# Tests that the compiler warns of a discarded Result. The library shows that the file compiles as long as it discards nothing.
+if(CMAKE_CROSSCOMPILING)
+  return()  # std::expected is [[nodiscard]] only since libstdc++ 16 (see cmake/aarch64.cmake).
+endif()
 add_library(discarded_result OBJECT discarded_result.cc)
 target_link_libraries(discarded_result PRIVATE conclave_base)
 foreach(function without_value with_value)

@@ -105,8 +105,9 @@ def node_modules():
     def install(folder):
         for name in ("package.json", "package-lock.json"):
             shutil.copy(SOURCES / "node" / name, folder)
-        # Node's headers from Debian when they are there: node-gyp would fetch them from the network otherwise.
-        headers = {"npm_config_nodedir": "/usr"} if pathlib.Path("/usr/include/node/node.h").is_file() else {}
+        # Use the headers of the running Node.js if it has them. Otherwise node-gyp downloads them.
+        prefix = pathlib.Path(shutil.which("node")).resolve().parents[1]
+        headers = {"npm_config_nodedir": str(prefix)} if (prefix / "include/node/node.h").is_file() else {}
         build(["npm", "ci", "--no-audit", "--no-fund"], folder, "the node client", headers)
 
     wanted = (SOURCES / "node" / "package-lock.json").read_bytes() + subprocess.check_output(["node", "--version"])

@@ -19,7 +19,7 @@ from harness.clean_debian import CleanDebian, Failed, run
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 DATA, CONFIGURATION = "/var/lib/conclave", "/etc/conclave/conclave.toml"
 CLIENTS = ["python3-kazoo", "etcd-client"]
-BUILD = ["g++", "cmake", "make"]
+BUILD = ["libc6-dev", "make"]
 
 WRITE = """
 from kazoo.client import KazooClient
@@ -155,7 +155,9 @@ class Packages:
     def library(self) -> None:
         """A project outside finds the package, and its first example works with the service."""
         self.apt("install", self.names["libconclave-dev"], *BUILD)
-        self.sh("cmake -S /srv/examples -B /srv/built && cmake --build /srv/built --target lock", 600)
+        run([str(ROOT / "tools/install_toolchain"), str(self.machine.root)], 1200)
+        self.sh("PATH=/usr/local/bin:$PATH; cmake -S /srv/examples -B /srv/built && "
+                "cmake --build /srv/built --target lock", 600)
         lines = self.sh("/srv/built/lock 127.0.0.1").splitlines()
         expect(lines[:3] == ["part 1 done", "part 2 done", "part 3 done"], f"the example lock: {lines}")
 

@@ -199,7 +199,8 @@ def contents(system):
     listed = run("sha256sum", "--check", "SHA256SUMS", cwd=system.top).count(": OK")
     expect(listed + 1 == sum(file.is_file() for file in system.top.rglob("*")), "SHA256SUMS does not list all files")
     names = {package["name"] for package in json.loads((system.top / "conclave.spdx.json").read_text())["packages"]}
-    expect({"conclave", "libc6", "libgssapi-krb5-2", "libcli11-dev", "node-preact"} <= names, f"components: {names}")
+    expect({"conclave", "libc6", "gcc-runtime", "libgssapi-krb5-2", "libcli11-dev", "node-preact"} <= names,
+           f"components: {names}")
     for name in names - {"conclave"}:
         expect((system.top / f"licenses/{name}.txt").stat().st_size > 0, f"{name} has no licence")
     for page in (system.top / "share/doc").rglob("*.md"):

@@ -83,7 +83,7 @@ void drop(blocking::Client& client, blocking::Handle& handle, blocking::Lock& lo
   client.restart();
 }
 """
-FOUND = """cmake_minimum_required(VERSION 3.25)
+FOUND = """cmake_minimum_required(VERSION 4.4)
 project(headers CXX)
 find_package(conclave REQUIRED COMPONENTS sequencer)
 if(TARGET conclave::client)
@@ -100,7 +100,7 @@ add_executable(parts parts.cc)
 target_link_libraries(parts conclave::client conclave::tls conclave::txn_postgres conclave::txn_mariadb)
 """
 # A project with a standard, warnings and targets of its own, on a machine without what servers and tests need.
-FETCHED = """cmake_minimum_required(VERSION 3.25)
+FETCHED = """cmake_minimum_required(VERSION 4.4)
 project(service CXX)
 set(CMAKE_CXX_STANDARD 17)
 add_compile_options(-Wall -Wextra -Wconversion -Wshadow -Wold-style-cast -Werror)

@@ -90,9 +90,10 @@ long_lab() {
     "$PYTHON" -B -u "$ROOT/tests/page/faults_test.py" --long
 }
 
-# `./dev run` and `./dev test --full`, in a Debian 13 that has nothing but apt.
+# `./dev run` and `./dev test --full`, in a Debian 13 that has nothing but apt and the toolchain.
 long_debian13() {
   setup_groups roots && make_root debian13 "${DEBIAN_SUITES[13]}" --variant=apt --include=mount &&
+    as_root env PATH="$PATH" "$ROOT/tools/install_toolchain" "$ROOTS/debian13" &&
     in_root debian13 tests/release/first_cell.sh && in_root debian13 ./dev test --full
 }
 

@@ -1,11 +1,12 @@
 # ./dev test --long releases: the tests that run the programs of earlier releases (tests/system/releases/README.md).
 
 # configure_old_release COMMIT TREE: checks the commit out there. An interrupted build continues in the same tree.
+# The releases up to 0.3.0 were written for the compiler of Debian 12.
 configure_old_release() {
   git -C "$ROOT" cat-file -e "$1^{commit}" 2>/dev/null ||
     die "release $1 is not in this clone's history: run git fetch --unshallow, or set CONCLAVE_OLD_RELEASES"
   [[ -d $2/.git ]] || git clone --quiet --shared --no-checkout "$ROOT" "$2" || return 1
-  git -C "$2" checkout --quiet --force --detach "$1" && cmake -S "$2" --preset release
+  git -C "$2" checkout --quiet --force --detach "$1" && CXX=g++-12 cmake -S "$2" --preset release
 }
 
 # build_old_release COMMIT FOLDER: the program appears in the folder only when it is complete.

@@ -44,6 +44,8 @@ check_packages() {
   local dir="$ROOT/build/package_check" root
   root="$dir/root"
   DPKG_DEB_COMPRESSOR_TYPE=none make_packages "$dir" && dpkg-deb -x "$dir"/conclave_*.deb "$root" || return 1
+  [[ $(patchelf --print-rpath "$root/usr/bin/conclave") == /usr/lib/conclave && -s $root/usr/lib/conclave/libstdc++.so.6 ]] ||
+    { say "the package conclave does not use its own libstdc++" && return 1; }
   "$root/usr/bin/conclave" server --config "$root/etc/conclave/conclave.toml" --check || return 1
   if dpkg-deb -f "$dir"/conclave_*.deb Depends | grep -E 'libpq|libmariadb'; then
     say "servers need no client libraries of databases: what does belongs in the package conclave-txn"

@@ -16,8 +16,8 @@ can_count_instructions() {
   can_run instructions valgrind || return 1
   local compilers
   compilers="$(readelf -p .comment "$ROOT/build/release/conclave_hot_path")"
-  [[ $(uname -m) == x86_64 && $compilers == *"GCC: (Debian 12."* && $compilers != *clang* ]] ||
-    skip instructions "their budgets are those of Debian 12's g++ on x86-64"
+  [[ $(uname -m) == x86_64 && $compilers == *"GCC: ("*") 16."* && $compilers != *clang* ]] ||
+    skip instructions "their budgets are those of GCC 16 on x86-64"
 }
 
 # isolated COMMAND...: without the settings of this shell and machine that would change the result of a test.
@@ -44,7 +44,7 @@ page_tests() {
   local out="$ROOT/build/page"
   rm -rf "$out" && (cd "$ROOT" && tsc -p src/page && shopt -s globstar &&
     esbuild src/page/**/*_test.ts --bundle --platform=node --log-level=warning --outdir="$out") &&
-    node --test "$out" >"$ROOT/build/page_tests.log" || { cat "$ROOT/build/page_tests.log" >&2 && return 1; }
+    node --test "$out/**/*_test.js" >"$ROOT/build/page_tests.log" || { cat "$ROOT/build/page_tests.log" >&2 && return 1; }
 }
 
 # test_names PRESET [OPTIONS of ctest]
@@ -58,7 +58,7 @@ threaded_tests() {
   test_names tsan | grep -E '^(os|client|server|programs|admin|services|sim_lab|measure)' | grep -v '_core$'
 }
 
-# ThreadSanitizer of g++ 12 cannot map its shadow under the widest address randomisation of new kernels.
+# ThreadSanitizer cannot map its shadow under the widest address randomisation of new kernels.
 tsan_launcher() {
   if setarch "$(uname -m)" -R true 2>/dev/null; then echo "setarch $(uname -m) -R"; fi
 }

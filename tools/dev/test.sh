@@ -72,11 +72,11 @@ test_system() {
 }
 
 test_fuzz() {
-  setup_groups build fuzz && can_run fuzzers clang++-19 && build_tests clang fuzzers && phase "fuzzers" fuzz_tests
+  setup_groups build fuzz && can_run fuzzers clang++-22 && build_tests clang fuzzers && phase "fuzzers" fuzz_tests
 }
 
 test_traces() {
-  setup_groups build fuzz && can_run traces clang++-19 &&
+  setup_groups build fuzz && can_run traces clang++-22 &&
     build_tests release conclave conclave-sim && build_tests clang conclave-sim &&
     check "same traces" same_traces "with g++ and clang" "$ROOT/build/clang/conclave-sim"
 }

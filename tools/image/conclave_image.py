@@ -27,7 +27,8 @@ def install_programs(built: pathlib.Path, programs: Sequence[str], root: pathlib
         (root / "usr/bin" / name).symlink_to(f"/opt/conclave/libexec/conclave/{name}")
     status = root / "var/lib/dpkg/status"  # vulnerability scanners read it
     listed = status.read_text()
-    more = [f"{one.name}:{one.architecture}" for one in used if f"Package: {one.name}\n" not in listed]
+    more = [f"{one.name}:{one.architecture}" for one in used
+            if one.name != components.GCC_RUNTIME and f"Package: {one.name}\n" not in listed]
     status.write_text(f"{listed}\n{components.dpkg_query('--status', *more)}")
 
 

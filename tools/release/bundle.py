@@ -70,9 +70,11 @@ def stage_programs(build: pathlib.Path, programs: Sequence[str], top: pathlib.Pa
         else:
             is_glibc = components.owner(library).partition(":")[0] == "libc6"
             copy(library, top / ("lib/glibc" if is_glibc else "lib") / library.name)
+        if library.name in components.GCC_LIBRARIES:
+            output_of("strip", "--strip-unneeded", top / "lib" / library.name)
         if library.name.startswith("libcrypto"):  # key stores of older Java need this (src/security/tls/key_store.cc)
             copy(library.parent / "ossl-modules/legacy.so", top / "lib/ossl-modules/legacy.so")
-    used = components.components_of(libraries)
+    used = components.components_of(build, libraries)
     components.copy_licences(used, top / "licenses")
     copy(ROOT / "LICENSE", top / "LICENSE")
     created = f"{build_time(build):%Y-%m-%dT%H:%M:%SZ}"

@@ -36,7 +36,11 @@ Peers::~Peers() {
 Result<std::unique_ptr<Peers>> Peers::create(Loop& loop, Network& network, uint64_t incarnation, PeerOptions options) {
   if (options.self == ReplicaId()) return fail(ErrorKind::invalid_argument, "replica id 0 is not allowed");
   std::unique_ptr<Peers> peers(new Peers(loop, network, incarnation, std::move(options)));
+  // GCC 16 wrongly reports that the temporary vector frees a pointer past its only element.
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wfree-nonheap-object"
   auto addresses = network.local_addresses({peers->options_.listen});
+#pragma GCC diagnostic pop
   if (!addresses) return std::unexpected(addresses.error());
   for (env::Address& address : *addresses) {
     if (!peers->listeners_.empty()) address.port = peers->local().port;  // the one that was free

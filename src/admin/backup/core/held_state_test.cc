@@ -51,7 +51,8 @@ struct HeldStateTest : ::testing::Test {
     write_journal(decided);
     held = read_held_state(env.files, env.files, extent);
     EXPECT_TRUE(held) << held.error().message;
-    return held ? Bytes(held->service->get("/n", {{"super", ""}})->data) : Bytes();
+    if (!held) return {};
+    return Bytes(held->service->get("/n", {{"super", ""}})->data);
   }
   void write_journal(uint64_t decided) {
     ASSERT_TRUE(env.files.make_directory(storage::kJournalDirectory));
@@ -143,7 +144,8 @@ TEST_F(HeldStateTest, ATimeThatOccurredTwiceIsRefused) {
   write_journal(12);
   const auto at = [&](int64_t ms) {
     const auto state = read_state_at(env.files, env.files, {.time_ms_max = ms});
-    return state ? Bytes(state->service->get("/n", {{"super", ""}})->data) : "refused";
+    if (!state) return Bytes("refused");
+    return Bytes(state->service->get("/n", {{"super", ""}})->data);
   };
   EXPECT_EQ(at(11'999), "9");
   EXPECT_EQ(at(12'000), "refused");

@@ -15,7 +15,8 @@ bool is_trusted(const std::vector<std::string>& trusted, const state::Identities
     const size_t colon = entry.find(':');
     const state::Identity named{entry.substr(0, colon), entry.substr(colon + 1)};
     if (std::ranges::find(who, named) != who.end()) return true;
-    return named.scheme == "ip" && state.permitted({{state::kRead, named.scheme, named.id}}, state::kRead, who);
+    if (named.scheme != "ip") return false;
+    return state.permitted({{state::kRead, named.scheme, named.id}}, state::kRead, who);
   });
 }
 
