@@ -4,14 +4,21 @@
 # settings are what precompiled headers need.
 find_program(CCACHE_PROGRAM ccache)
 if(CCACHE_PROGRAM)
-  set(CMAKE_CXX_COMPILER_LAUNCHER
-      ${CMAKE_COMMAND} -E env CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=1
-      CCACHE_SLOPPINESS=pch_defines,time_macros ${CCACHE_PROGRAM})
   if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+    set(compiler_type gcc)
     add_compile_options(-fpch-preprocess)
   else()
+    set(compiler_type clang)
     add_compile_options("SHELL:-Xclang -fno-pch-timestamp")
   endif()
+  # `c++` may be a wrapper script, whose name and date say nothing about the compiler. Unless ccache knows the type, it
+  # rebuilds the precompiled headers in each clone, and with them everything else.
+  execute_process(COMMAND ${CMAKE_CXX_COMPILER} --version OUTPUT_VARIABLE compiler_version)
+  string(SHA1 compiler_version "${compiler_version}")
+  set(CMAKE_CXX_COMPILER_LAUNCHER
+      ${CMAKE_COMMAND} -E env CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=1
+      CCACHE_COMPILERTYPE=${compiler_type} CCACHE_COMPILERCHECK=string:${compiler_version}
+      CCACHE_SLOPPINESS=pch_defines,time_macros ${CCACHE_PROGRAM})
 endif()
 
 include(CheckLinkerFlag)
