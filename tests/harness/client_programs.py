@@ -108,7 +108,10 @@ def node_modules():
         # Use the headers of the running Node.js if it has them. Otherwise node-gyp downloads them.
         prefix = pathlib.Path(shutil.which("node")).resolve().parents[1]
         headers = {"npm_config_nodedir": str(prefix)} if (prefix / "include/node/node.h").is_file() else {}
-        build(["npm", "ci", "--no-audit", "--no-fund"], folder, "the node client", headers)
+        # zookeeper 7.3.0 uses v8::DEFAULT, which Node.js 26 has removed. Its dependency nan has a replacement.
+        (folder / "default.h").write_text("#include <nan.h>\nusing Nan::DEFAULT;\n")
+        flags = {"CXXFLAGS": "-include ../../../default.h"}  # The compiler runs in node_modules/zookeeper/build.
+        build(["npm", "ci", "--no-audit", "--no-fund"], folder, "the node client", headers | flags)
 
     wanted = (SOURCES / "node" / "package-lock.json").read_bytes() + subprocess.check_output(["node", "--version"])
     return cached(f"node/{hashlib.sha256(wanted).hexdigest()[:16]}", install) / "node_modules"
