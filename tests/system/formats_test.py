@@ -174,6 +174,11 @@ class Round:
                 self.workload.fill()
             return self.ensemble.mode(number) == "follower"
 
+        if number not in self.ensemble.conclave:
+            # ZooKeeper cannot start if it was killed before it wrote the header of a new log.
+            for log in self.ensemble.replicas[number].data_dir.glob("version-2/log.*"):
+                if log.stat().st_size == 0:
+                    log.unlink()
         self.ensemble.start(number)
         wait_for(serves, self.ensemble.start_deadline_s, f"server {number} follows")
         if number not in self.ensemble.conclave:
