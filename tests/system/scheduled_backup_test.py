@@ -169,7 +169,15 @@ def damaged_archive():
             had_backups = cell.stored("backup")
             return "the scheduled backup failed" in run("status", cell.hosts(), code=None).stdout and had_backups
 
-        run("backup", "verify", wait_for(fails, DEADLINE_S, cell.describe, 0.1)[-1])
+        def newest_is_verified():
+            """With keep=1, the next backup can replace the listed one before the command opens it."""
+            newest = cell.stored("backup")[-1]
+            done = run("backup", "verify", newest, code=None)
+            expect(done.returncode == 0 or not newest.exists(), f"the newest backup is damaged: {done}")
+            return done.returncode == 0
+
+        wait_for(fails, DEADLINE_S, cell.describe, 0.1)
+        wait_for(newest_is_verified, DEADLINE_S, cell.describe)
         expect("a new archive was started" in cell.logs(), cell.describe)
         expect((good.parent / "GAP").exists(), "the lost times are not reported as a gap")
         run("backup", "verify", cell.wait_for_backup())
