@@ -12,7 +12,7 @@ Prints one line per change, so that a script can follow. Ends on SIGTERM or SIGI
 """
 import signal
 import sys
-import threading
+import time
 
 import conclave
 
@@ -30,36 +30,46 @@ class Store:
         return value
 
 
+class Stop:
+    """A signal handler must take no lock. With a threading.Event, set() deadlocks if the signal interrupts wait()."""
+
+    requested = False
+
+    def request(self, *_: object) -> None:
+        self.requested = True
+
+
 def lead(session, path, name, stop, store):
     # Nobody else leads for two seconds after we were lost, so that what we sent before arrives before (lock-delay).
     with session.lock(path, lock_delay_s=2.0, timeout_s=5.0) as lock:
         lock.file.write(name.encode())
         print(f"leader {name} token={lock.generation} sequencer={lock.sequencer}", flush=True)
         beat = 0
-        while lock.held and not stop.wait(0.05):
+        while lock.held and not stop.requested:
             beat += 1
             store.write(lock.generation, beat)
+            time.sleep(0.05)
         print(f"{'lost' if not lock.held else 'done'} {name}", flush=True)
 
 
 def main():
     target, path, name = sys.argv[1:4]
-    stop = threading.Event()
+    stop = Stop()
     for number in (signal.SIGTERM, signal.SIGINT):
-        signal.signal(number, lambda *_: stop.set())
+        signal.signal(number, stop.request)
     store = Store()
-    while not stop.is_set():
+    while not stop.requested:
         # After the end of a session a new one is needed, and the lock must be won anew.
         try:
             session = conclave.Session(target, on_state=lambda state: print(f"state {state.value}", flush=True),
                                        timeout_s=2.0)
         except (conclave.GatewayUnreachable, conclave.CallError) as e:
             print(f"unreachable {name}: {e}", flush=True)
-            stop.wait(0.5)
+            time.sleep(0.5)
             continue
         with session:
             try:
-                while not stop.is_set():
+                while not stop.requested:
                     try:
                         lead(session, path, name, stop, store)
                     except TimeoutError:

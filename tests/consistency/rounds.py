@@ -87,7 +87,9 @@ class Round:
             self.found()
             clients = self.start_clients()
             nemeses = self.start_faults()
-            self.stop.wait(self.plan.seconds)
+            end = time.monotonic() + self.plan.seconds
+            while time.monotonic() < end and not self.stop.is_set():
+                time.sleep(0.05)  # The signal handler's set() would deadlock if it interrupted stop.wait().
             self.workload.faults_over.set()
             if self.plan.plant and judge(self.recorded()):
                 self.cluster.failed = True

@@ -66,6 +66,19 @@ except KeyboardInterrupt:
 input()
 """
 
+SIGNALLED = """
+import runpy, signal, sys
+
+def print_and_signal(line, **options):
+    print(line, **options)
+    if line.startswith("leader"):
+        sys.setprofile(lambda *_: signal.raise_signal(signal.SIGTERM))
+
+del sys.argv[0]
+runpy.run_path(sys.argv[0], {"print": print_and_signal}, "__main__")
+sys.setprofile(None)
+"""
+
 
 @both_ways
 def zero_timeout(client, other, path):
@@ -140,6 +153,14 @@ def late_gateway(cell, _):
             candidate.until("^leader me")
             candidate.process.terminate()
             expect(candidate.code() == 0, candidate.error_text)
+
+
+def signalled_example(cell, gateway):
+    """The leader gets SIGTERM at every call and return, so its handler must not take a lock."""
+    with python("-c", SIGNALLED, ROOT / "examples/python/elect.py", gateway.target, "/signalled", "me") as leader:
+        leader.until("^done me")
+        expect(leader.code() == 0, leader.error_text)
+    locks_say(cell, "/signalled", present=False)
 
 
 def gateway_manual(_, gateway):
@@ -431,11 +452,11 @@ def logins(*_):
             connect(cell, tls=ssl.create_default_context(), timeout_s=1)  # It does not trust the cell's authority.
 
 
-CASES = [zero_timeout, one_lock_object_in_two_threads, recreated_file, lost_gateway, late_gateway, gateway_manual, fork,
-         fork_with_grpc, keyboard_interrupt, leaving_an_election, cancellation, blocked_event_loop, stubborn_leader,
-         reused_lock_object, clean_up, closing_under_a_lock, dropped_client, acquire_and_release,
-         permits_released_by_a_pool, block_that_changes_threads, exception_at_any_point, failed_task_group, logins,
-         tls_from_the_environment, *discovery.CASES, *lock_objects.CASES]
+CASES = [zero_timeout, one_lock_object_in_two_threads, recreated_file, lost_gateway, late_gateway, signalled_example,
+         gateway_manual, fork, fork_with_grpc, keyboard_interrupt, leaving_an_election, cancellation,
+         blocked_event_loop, stubborn_leader, reused_lock_object, clean_up, closing_under_a_lock, dropped_client,
+         acquire_and_release, permits_released_by_a_pool, block_that_changes_threads, exception_at_any_point,
+         failed_task_group, logins, tls_from_the_environment, *discovery.CASES, *lock_objects.CASES]
 
 
 def main():
