@@ -238,6 +238,8 @@ class MigrationOfKubernetes(Migration, Kubernetes):
 
 class MigrationOfPatroni(Migration, PatroniOnEtcd):
     name = "migration-patroni"
+    # With this much data, even a restart of etcd can exceed retry_timeout, so the manual says to pause Patroni.
+    is_paused = MEGABYTES >= 1000
     expected = [
         *PatroniOnEtcd.expected,
         Expected(f"{REQUEST_FAILED}.*({STOPPED}|timed out|etcdserver: server stopped|without sending trailers)",
@@ -245,3 +247,12 @@ class MigrationOfPatroni(Migration, PatroniOnEtcd):
         Expected("KVCache.run .*No more machines in the cluster", "All members are down, so it tries again.", STEPS),
         Expected("Invalid auth token", "Tokens do not survive a restart, so Patroni logs in again.", STEPS),
     ]
+    if is_paused:
+        expected.append(Expected("Exceeded retry deadline|Error communicating with DCS|get the list of servers"
+                                 "|No more machines in the cluster",
+                                 "The members are down for longer than retry_timeout.", STEPS))
+
+    def start(self):
+        super().start()
+        if self.is_paused:
+            self.patronictl("pause", "--wait")
