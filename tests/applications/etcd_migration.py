@@ -245,6 +245,8 @@ class MigrationOfPatroni(Migration, PatroniOnEtcd):
         Expected(f"{REQUEST_FAILED}.*({STOPPED}|timed out|etcdserver: server stopped|without sending trailers)",
                  "The member has stopped, is stopping, or has no leader yet.", STEPS),
         Expected("KVCache.run .*No more machines in the cluster", "All members are down, so it tries again.", STEPS),
+        Expected("EtcdException: POST /v3/kv/put request failed",
+                 "A write was in flight when its member stopped. Patroni repeats it in its next cycle.", STEPS),
         Expected("Invalid auth token", "Tokens do not survive a restart, so Patroni logs in again.", STEPS),
     ]
     if is_paused:
