@@ -2,12 +2,14 @@
 """Many sessions of the lock service at a cell of three, without proxies and with them.
 
     ./dev bench proxies [--sessions 100000] [--proxies 0,6] [--idle 16] [--changes 3] [--kills 1] [--lease 12]
+                        [--busy 0]
 
 Every session is a client of the library with a connection of its own, and has one file open and cached.
 
     idle      CPU of the master and of all proxies while the sessions only keep their leases; memory of the processes
     change    until a write of that file is acknowledged, and until all have read it again
-    killed    from `kill -9` of the master until the last client has a lease of the next one
+    killed    from `kill -9` of the master until the last client has a lease of the next one. With --busy, so many
+              other processes compete for the CPU meanwhile
 
 A process holds only as many connections as it may open files (`ulimit -Hn`). Sessions for which the proxies have no
 room connect to the master. If that has none either, the run has fewer sessions, and its column says how many.
@@ -112,6 +114,7 @@ def measure_kills(cell: Cell, proxies: list[int], loads: list[Load], kills: int)
             back = [load.wait_for("back", began) for load in loads]
         except EnsembleError as error:
             print(f"FAILED: {error}", file=sys.stderr)
+            cell.keep = True  # for the logs of the replicas and proxies
             return {BACK: FAILED}
         used = {pid: cpu_s(pid) - was for pid, was in before.items()}
         times.append(max(at for at, _ in back) - began)
@@ -157,6 +160,9 @@ def run(proxy_count: int, arguments: argparse.Namespace) -> Figures:
         pids = [proxy.process.pid for proxy in proxies]
         figures |= measure_idle(master, pids, arguments.idle)
         figures |= measure_changes(cell, loads[0], loads[1:], arguments.changes)
+        for _ in range(arguments.busy):
+            busy = stack.enter_context(subprocess.Popen(child(["sh", "-c", "while :; do :; done"])))
+            stack.callback(busy.kill)
         figures |= measure_kills(cell, pids, loads, arguments.kills)
     return figures
 
@@ -188,6 +194,7 @@ def main() -> int:
     parser.add_argument("--changes", type=positive, default=3)
     parser.add_argument("--kills", type=positive, default=1)
     parser.add_argument("--lease", type=positive, default=12, metavar="SECONDS", help="chubby.lease_ms of the cell")
+    parser.add_argument("--busy", type=int, default=0, choices=range(65), metavar="PROCESSES")
     parser.add_argument("--markdown", type=pathlib.Path, metavar="FILE", help="write the table there, too")
     arguments = parser.parse_args()
     columns = {}
