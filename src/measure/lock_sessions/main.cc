@@ -2,8 +2,7 @@
 //
 //   conclave_lock_sessions HOST:PORT,... SOURCE SESSIONS
 //
-// Its sockets have the addresses SOURCE.1 to SOURCE.250 in turn, SOURCE being such as 127.43.0: the kernel searches for
-// long when the ports of one address run short, as they do while all connections are made anew. Every session opens the
+// Its sockets have the addresses SOURCE.1 to SOURCE.250 in turn, SOURCE being such as 127.43.0. Every session opens the
 // file /measured and keeps it in its cache; a process with one session creates it. Times are microseconds of
 // CLOCK_MONOTONIC, which all processes share.
 //
@@ -13,11 +12,8 @@
 //   prints `back T JEOPARDIES NEW`     when all have their first lease from a new master; NEW counts the connections
 //                                      that they have opened since the last such line, or since `opened`
 //   prints `FAILED ...` and ends       when a call fails or a session expires
-#include <arpa/inet.h>
-#include <cerrno>
 #include <fmt/format.h>
 #include <memory>
-#include <netinet/in.h>
 #include <stdio.h>
 #include <string>
 #include <sys/epoll.h>
@@ -28,7 +24,7 @@
 #include "base/codec/text.h"
 #include "client/chubby/client.h"
 #include "env/address.h"
-#include "os/error.h"
+#include "measure/lock_sessions/client_host.h"
 #include "os/open_files.h"
 #include "os/world.h"
 
@@ -56,59 +52,14 @@ const T& good(const chubby::Outcome<T>& outcome) {
   return *outcome;
 }
 
-// Gives its sockets many local addresses. A connection that fails shows as a stream that closes.
-class ManySources final : public env::Network {
- public:
-  ManySources(os::World& world, std::string source) : world_(world), source_(std::move(source)) {}
-
-  void connect(const env::Address& address, Duration, Connected done) override {
-    ++connections_;
-    world_.loop().post([stream = open(address), done = std::move(done)]() mutable { done(std::move(stream)); });
-  }
-  Result<std::unique_ptr<env::Listener>> listen(const env::Address& address, Accept accept) override {
-    return world_.network().listen(address, std::move(accept));
-  }
-  void resolve(const env::Address& address, Duration timeout, Resolved done) override {
-    world_.network().resolve(address, timeout, std::move(done));
-  }
-  Result<std::unique_ptr<env::DatagramSocket>> open_datagrams(const env::Address&, Receive receive) override {
-    return world_.network().open_datagrams(next_source(), std::move(receive));
-  }
-
-  size_t take_connections() { return std::exchange(connections_, 0); }
-
- private:
-  env::Address next_source() { return {.host = fmt::format("{}.{}", source_, 1 + sockets_++ % 250), .port = 0}; }
-  // REQUIRES: `address` is literal.
-  Result<std::unique_ptr<env::Stream>> open(const env::Address& address) {
-    const os::SocketAddress to = os::resolve_literal(address).at(0);
-    const os::SocketAddress from = os::resolve_literal(next_source()).at(0);
-    os::Fd fd(socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
-    const int on = 1;
-    if (!fd || setsockopt(fd.get(), IPPROTO_IP, IP_BIND_ADDRESS_NO_PORT, &on, sizeof on) != 0 ||
-        bind(fd.get(), from.get(), from.size) != 0 ||
-        (::connect(fd.get(), to.get(), to.size) != 0 && errno != EINPROGRESS)) {
-      return std::unexpected(os::errno_error(errno, "connect", to_string(address)));
-    }
-    os::set_tcp_options(fd.get(), {});
-    auto stream = std::make_unique<os::TcpStream>(world_.loop(), std::move(fd), address);
-    // Otherwise the input of thousands of sessions starves their timers and tasks, which one real client never sees.
-    stream->set_priority(env::Priority::client);
-    return stream;
-  }
-
-  os::World& world_;
-  const std::string source_;
-  size_t sockets_ = 0, connections_ = 0;
-};
-
 class Sessions final : os::Watcher {
  public:
-  Sessions(os::World& world, ManySources& network, const chubby::Options& options, size_t count)
-      : world_(world), network_(network), members_(count) {
+  Sessions(os::World& world, std::string source, const chubby::Options& options, size_t count)
+      : world_(world), sources_{.prefix = std::move(source)}, members_(count) {
     const env::World env = world.env();
     for (Member& member : members_) {
-      member.client = std::make_unique<chubby::Client>(env.clock, env.executor, network, env.entropy, options);
+      member.host = std::make_unique<measure::ClientHost>(world, sources_);
+      member.client = std::make_unique<chubby::Client>(env.clock, *member.host, *member.host, env.entropy, options);
       member.client->on_session([this, &member](chubby::SessionEvent event) {
         if (event == chubby::SessionEvent::expired) give_up("a session expired: " + member.client->last_failure());
         if (event == chubby::SessionEvent::jeopardy) ++jeopardies_;
@@ -121,6 +72,7 @@ class Sessions final : os::Watcher {
 
  private:
   struct Member {
+    std::unique_ptr<measure::ClientHost> host;
     std::unique_ptr<chubby::Client> client;
     chubby::HandleId file;
     uint64_t epoch = 0;  // of the last master that it had a lease of
@@ -140,7 +92,7 @@ class Sessions final : os::Watcher {
       member.epoch = member.client->epoch();
       member.client->get_contents(member.file, [this](const chubby::Outcome<chubby::Contents>& contents) {
         good(contents);
-        if (++opened_ == members_.size()) say("opened", std::to_string(network_.take_connections()));
+        if (++opened_ == members_.size()) say("opened", std::to_string(std::exchange(sources_.connections, 0)));
         open_next();
       });
     });
@@ -150,7 +102,7 @@ class Sessions final : os::Watcher {
   void on_fail_over(Member& member) {
     if (std::exchange(member.epoch, member.client->epoch()) == member.client->epoch()) return;
     if (++back_ % members_.size() == 0)
-      say("back", fmt::format("{} {}", std::exchange(jeopardies_, 0), network_.take_connections()));
+      say("back", fmt::format("{} {}", std::exchange(jeopardies_, 0), std::exchange(sources_.connections, 0)));
   }
 
   void on_ready(uint32_t) override {
@@ -178,7 +130,7 @@ class Sessions final : os::Watcher {
   }
 
   os::World& world_;
-  ManySources& network_;
+  measure::Sources sources_;
   std::vector<Member> members_;
   size_t next_ = 0, opened_ = 0, reads_ = 0, back_ = 0, jeopardies_ = 0;
   std::string text_;  // of the file
@@ -197,8 +149,7 @@ int run(std::string_view servers, const std::string& source, std::string_view se
   os::make_room_for_clients("load", static_cast<int64_t>(2 * count), "SESSIONS");
   const auto world = os::World::create({});
   if (!world) give_up(world.error().message);
-  ManySources network(**world, source);
-  Sessions all(**world, network, options, count);
+  Sessions all(**world, source, options, count);
   (*world)->run();
   return 0;
 }
