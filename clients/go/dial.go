@@ -74,6 +74,19 @@ func (s *session) patience() (patience time.Duration, isBrief bool) {
 	return patience, false
 }
 
+// timeoutAfterAgain returns the time for a handshake that a proxy has asked for. The proxy may hang, so a holder keeps
+// half of its time for another one. Any other client can outwait its lease if a new master has granted a whole one.
+func (s *session) timeoutAfterAgain(epoch uint64) time.Duration {
+	usual, _ := s.patience()
+	if len(s.calls.holders) > 0 {
+		return clamp(s.safeFor()/2, usual, grace)
+	}
+	if epoch > s.epoch {
+		usual = clamp(s.lease*2/3, usual, grace)
+	}
+	return clamp(s.safeFor(), usual, grace)
+}
+
 func (s *session) extendPatience(exceeded time.Duration, wasBrief bool) {
 	if !wasBrief && exceeded < helloTimeoutMax {
 		s.timeouts++

@@ -123,6 +123,16 @@ func TestAgainRepeatsTheHandshakeAndIsReported(t *testing.T) {
 	expect(t, []any{isOpen, states.Err()}, []any{false, ErrClosed})
 }
 
+func TestAgainOutlastsTheLeaseOnlyWithANewMasterAndNoLock(t *testing.T) {
+	s := &session{client: &Client{locator: newLocator([]string{"proxy:1"})}, calls: newCalls(), lease: 12 * time.Second}
+	s.safeUntil.Store(int64(now() + time.Second))
+	s.epoch = 5
+	expect(t, s.timeoutAfterAgain(5), 2*time.Second)
+	expect(t, s.timeoutAfterAgain(6), 8*time.Second)
+	s.calls.holders = map[uint64]*handle{1: nil}
+	expect(t, s.timeoutAfterAgain(6), 2*time.Second)
+}
+
 func TestBalancerIsRetriedBetweenSilentMembers(t *testing.T) {
 	l := newLocator([]string{"lb:1"})
 	l.next(true)

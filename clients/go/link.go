@@ -134,12 +134,7 @@ func (l *link) onMessage(message *wire.ServerMessage) error {
 	case message.GetAgain() != nil:
 		l.s.link = nil
 		l.s.client.announceState()
-		left := l.s.safeFor()
-		if len(l.s.calls.holders) > 0 { // The proxy may hang, so a holder keeps half of its time for another one.
-			left /= 2
-		}
-		usual, _ := l.s.patience()
-		l.conn.SetReadDeadline(time.Now().Add(clamp(left, usual, grace)))
+		l.conn.SetReadDeadline(time.Now().Add(l.s.timeoutAfterAgain(message.GetAgain().Epoch)))
 		return errAgain
 	case message.GetKeepAlive() != nil:
 		return l.onKeepAlive(message.GetKeepAlive())

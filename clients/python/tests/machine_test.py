@@ -168,6 +168,19 @@ def test_again_repeats_hello_and_the_calls_on_the_same_connection(master):
     assert master.calls() == [(2, "acquire", 2)]
 
 
+@pytest.mark.parametrize("epoch, until_s", [(0, 8.9), (1, 8.9), (2, 9.67)])
+def test_again_outlasts_the_lease_only_with_a_new_master(master, epoch, until_s):
+    master.machine.advance(3)
+    attempt = master.machine.attempt
+    master.say(again={"epoch": epoch})
+    master.machine.advance(until_s - 0.05)
+    master.machine.flush()
+    assert master.machine.attempt is attempt
+    master.machine.advance(until_s + 0.05)
+    master.machine.flush()
+    assert master.machine.attempt is not attempt
+
+
 def test_attempts_behind_a_balancer_are_brief_and_ask_for_forwarding(master):
     machine, attempts = master.machine, []
     machine.disconnected("reset")

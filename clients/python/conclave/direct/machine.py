@@ -244,8 +244,11 @@ class Machine:
             self._locator.learn(message.members)
         elif kind == "again":  # A proxy has lost the master, and answers when it has found the next one.
             self.is_welcomed, self._began_s = False, self._now_s
-            # The proxy may hang, so a holder keeps half of its time for another one.
-            left_s = (self.safe_until_s - self._now_s) / (2 if self.calls.holders else 1)
+            # The proxy may hang, so a holder keeps half of its time for another one. Any other client can outwait its
+            # lease if there is a new master, which has granted a whole one.
+            left_s = self.safe_until_s - self._now_s
+            granted_s = self.lease_s * 2 / 3 if message.again.epoch > self._epoch else 0
+            left_s = left_s / 2 if self.calls.holders else max(left_s, granted_s)
             self._overdue_s = self._now_s + max(left_s, min(self._patience_s(), HELLO_MAX_S))
             self._send(hello=self._hello)
 

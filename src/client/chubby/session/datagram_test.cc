@@ -57,6 +57,29 @@ TEST_F(DatagramTest, AClientLeavesAProxyThatHangsAfterAgainBeforeItsLeaseEnds) {
   EXPECT_EQ(replica.connections, 1u);
   settle(Duration::millis(3'100));
   EXPECT_EQ(replica.connections, 2u);
+  EXPECT_THAT(replica.lease_requests, IsEmpty()) << "the proxy has forgotten the session";
+}
+
+TEST_F(DatagramTest, AfterAgainAClientOutwaitsItsLeaseIfThereIsANewMaster) {
+  start_and_fall_silent();
+  settle(Duration::seconds(8));
+  wire::ServerMessage again;
+  again.mutable_again()->set_epoch(6);
+  replica.send(again);
+  settle(Duration::millis(7'800));
+  EXPECT_EQ(replica.connections, 1u);
+  settle(Duration::millis(400));
+  EXPECT_EQ(replica.connections, 2u);
+}
+
+TEST_F(DatagramTest, AfterAgainAClientDoesNotOutwaitItsLeaseIfTheMasterIsTheSame) {
+  start_and_fall_silent();
+  settle(Duration::seconds(8));
+  wire::ServerMessage again;
+  again.mutable_again()->set_epoch(5);
+  replica.send(again);
+  settle(Duration::millis(4'100));
+  EXPECT_EQ(replica.connections, 2u);
 }
 
 TEST_F(DatagramTest, CH_98_TheyAreSentAgainUntilOneIsAnswered) {

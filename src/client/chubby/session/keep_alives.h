@@ -49,6 +49,8 @@ class KeepAlives {
   void start(Link& link, SessionId session, BytesView password, uint64_t epoch, Duration lease, bool strict = false);
   // The link is lost. Datagrams go on.
   void stop();
+  // No datagram is sent until the next lease is granted.
+  void stop_datagrams() { datagram_timer_.cancel(); }
   // The session is over.
   void reset();
   // REQUIRES: running(). False: the link was lost over it.

@@ -110,7 +110,7 @@ class Session final : DiallingUser, KeepAlivesUser {
 
   void on_elsewhere(const wire::Elsewhere& message);
   void on_welcome(const wire::Welcome& message);
-  void on_again();
+  void on_again(const wire::Again& message);
   void on_session_over(const wire::SessionOver& message);
   void on_keep_alive(const wire::KeepAliveReply& message);
   void on_reply(const wire::Reply& message, const wire::LongDirectory& directory);

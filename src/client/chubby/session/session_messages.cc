@@ -39,19 +39,22 @@ void Session::on_message(const wire::ServerMessage& message, const wire::LongDir
       if (welcomed()) dialling_.locator().learn(message.members());
       break;
     case wire::ServerMessage::kAgain:
-      return welcomed() ? on_again()
+      return welcomed() ? on_again(message.again())
                         : violated("the server asked for a new handshake before it had answered the first");
     case wire::ServerMessage::BODY_NOT_SET:
       break;
   }
 }
 
-void Session::on_again() {
+void Session::on_again(const wire::Again& message) {
   CONCLAVE_PROBE("chubby-client.hello-again");
   forget_connection();
-  // The proxy may hang, so a holder keeps time to find another one before its work must stop.
+  keep_alives_.stop_datagrams();  // The proxy would ignore them.
+  // The proxy may hang, so a holder keeps time to find another one before its work must stop. Any other client can
+  // outwait its lease if there is a new master, which has granted a whole one. A new connection would not be faster.
   const Duration left = keep_alives_.lease().end() - clock_.now();
-  dialling_.wait_again(holds_lock() ? left / 2 : left);
+  const Duration granted = message.epoch() > epoch_ ? keep_alives_.length() * 2 / 3 : Duration();
+  dialling_.wait_again(holds_lock() ? left / 2 : std::max(left, granted));
   on_connected();
 }
 
