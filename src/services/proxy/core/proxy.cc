@@ -55,14 +55,17 @@ class Proxy::Client final : private env::ClientHoldings, public FramedStream {
 
 // What is good for one link.
 struct Proxy::Relaying {
-  Relaying(Proxy& proxy, uint64_t epoch, Duration lease)
-      : cache(proxy.settings_.cache_bytes_max),
+  Relaying(Proxy& proxy, uint64_t linked_epoch, Duration lease)
+      : epoch(linked_epoch),
+        cache(proxy.settings_.cache_bytes_max),
         leases(proxy.clock_, proxy.executor_, proxy, proxy.figures_, epoch, lease),
         calls(proxy.executor_, proxy, cache, cachers, proxy.figures_, epoch) {}
 
+  const uint64_t epoch;
   absl::btree_map<ClientId, Client*> clients;
   ClientId last_id = 0;
-  HandshakeWindow handshakes;
+  HandshakeWindow handshakes;  // until the master's Welcome
+  HandshakeWindow returns;     // of recalled clients, until their first KeepAlive
   SharedCache cache;
   Cachers cachers;
   Leases leases;
@@ -141,6 +144,7 @@ void Proxy::tick() {
   }
   if (relaying_ != nullptr) {
     relaying_->handshakes.forget_slow_ones(now);
+    relaying_->returns.forget_slow_ones(now);
     if (waiting_.empty() && relaying_->handshakes.has_room()) send_stranded_elsewhere(kStrandedEachTick);
     relaying_->calls.on_tick();
   }
@@ -159,18 +163,27 @@ void Proxy::add_waiting(const Client& client) {
   client.hello->hello().session() == 0 ? waiting_.push_front(client.number) : waiting_.push_back(client.number);
 }
 
+// Where thousands of clients share a busy machine, more Welcomes would only delay the leases of the clients that are in
+// the greatest hurry. Clients that hang look the same, so a client is held back for at most half of the whole lease
+// that a new master grants.
+bool Proxy::is_held_back(uint32_t lease_ms) const {
+  return relaying_ != nullptr && relaying_->epoch != former_epoch_ && !relaying_->returns.has_room() &&
+         clock_.now() - unlinked_since_ < Duration::millis(lease_ms) / 2;
+}
+
 // Returns a client whose Hello can be answered now. New connections give up sooner, but must not starve the others.
 std::optional<uint64_t> Proxy::next_waiting() {
   const auto is_due = [this](uint32_t lease_ms) {
     return relaying_ != nullptr ? relaying_->handshakes.has_room() : has_given_up(lease_ms);
   };
-  const bool is_turn_of_new = relaying_ == nullptr || relaying_->last_id % 2 == 0 || returning_.empty();
+  const bool may_return = !returning_.empty() && !is_held_back(returning_.begin()->first);
+  const bool is_turn_of_new = relaying_ == nullptr || relaying_->last_id % 2 == 0 || !may_return;
   if (!waiting_.empty() && is_turn_of_new && is_due(0)) {
     const uint64_t number = waiting_.back();
     waiting_.pop_back();
     return number;
   }
-  if (returning_.empty() || !is_due(returning_.begin()->first)) return std::nullopt;
+  if (!may_return || !is_due(returning_.begin()->first)) return std::nullopt;
   return returning_.extract(returning_.begin()).value().second;
 }
 
@@ -238,7 +251,7 @@ void Proxy::on_hello(Client& client, wire::ClientMessage message) {
 
 void Proxy::recall(Client& client) {
   wire::ServerMessage message;
-  message.mutable_again();
+  message.mutable_again()->set_epoch(relaying_ != nullptr ? relaying_->epoch : 0);
   client.write(wire::frame_of(message));
   client.is_recalled = true;
   client.greeted = client.welcomed = false;
@@ -250,6 +263,7 @@ void Proxy::introduce(Client& client) {
   client.id = ++relaying_->last_id;
   relaying_->clients.emplace(client.id, &client);
   relaying_->handshakes.begin(client.id, clock_.now());
+  if (client.is_recalled) relaying_->returns.begin(client.id, clock_.now());
   const env::Stream& stream = client.stream();
   wire::FromProxy message;
   wire::Accepted& accepted = *message.mutable_accepted();
@@ -263,6 +277,8 @@ void Proxy::introduce(Client& client) {
 }
 
 void Proxy::on_keep_alive(Client& client, const wire::KeepAlive& keep_alive) {
+  relaying_->returns.succeed(client.id, clock_.now());
+  if (!returning_.empty()) job_.wake();
   const auto dropped = relaying_->leases.on_keep_alive(client.id, keep_alive);
   if (!dropped) return expel(client, dropped.error().message);
   for (const std::string& path : *dropped) {
@@ -348,6 +364,7 @@ void Proxy::on_linked(uint64_t epoch, Duration lease) {
 void Proxy::on_unlinked() {
   unlinked_since_ = clock_.now();
   const std::unique_ptr<Relaying> former = std::move(relaying_);
+  former_epoch_ = former->epoch;
   std::vector<std::pair<uint32_t, uint64_t>> by_lease;  // the shortest has least time to come back
   by_lease.reserve(former->clients.size());
   for (const auto& [id, client] : former->clients) {
@@ -412,7 +429,7 @@ Result<> Proxy::on_relayed(ClientId id, Bytes frame) {
   uplink_.serve_lease(Duration::millis(client.lease_ms));
   ++figures_.sessions;
   client.is_recalled = false;
-  relaying_->handshakes.end(id, clock_.now());
+  relaying_->handshakes.succeed(id, clock_.now());
   if (waiting_.empty()) send_stranded_elsewhere(1);
   if (!waiting_.empty() || !returning_.empty()) job_.wake();
   relaying_->leases.welcomed(id, message->welcome());
@@ -442,6 +459,7 @@ void Proxy::disconnect(ClientId id) {
   known.mapped()->id = 0;
   known.mapped()->finish();
   relaying_->handshakes.end(id, clock_.now());
+  relaying_->returns.end(id, clock_.now());
   if (!waiting_.empty() || !returning_.empty()) job_.wake();
   relaying_->leases.forget(id);
   relaying_->calls.forget(id);

@@ -4,8 +4,8 @@
 //   if (auto listening = proxy.listen(network); !listening) ...
 //
 // All that it knows belongs to one link to the master. When the link ends, it asks its clients to say Hello again, and
-// resumes their sessions as fast as the next master takes them. Clients of earlier releases do not understand that, and
-// are disconnected instead, at the pace at which they come back.
+// resumes their sessions as fast as the next master and they answer. Clients of earlier releases do not understand
+// that, and are disconnected instead, at the pace at which they come back.
 #pragma once
 
 #include <cstdint>
@@ -89,6 +89,7 @@ class Proxy final : Ports, UplinkUser {
 
   void tick();
   bool has_given_up(uint32_t lease_ms = 0) const;
+  bool is_held_back(uint32_t lease_ms) const;
   void add_waiting(const Client& client);
   std::optional<uint64_t> next_waiting();
   env::Progress answer_waiting(Budget& budget);
@@ -111,6 +112,7 @@ class Proxy final : Ports, UplinkUser {
   uint64_t last_number_ = 0;
   std::unique_ptr<Relaying> relaying_;  // null: there is no link
   Instant unlinked_since_;
+  uint64_t former_epoch_ = 0;  // of the link that ended then
   log::Limit expulsion_lines_;
   chubby::Timer timer_;
   env::Job job_;

@@ -307,8 +307,10 @@ TEST_F(ProxyTest, ClientsThatStayAreResumedOnTheirConnectionsAsFastAsTheMasterAn
   link();
   const auto hellos = [&] { return std::ranges::count(heard(), "accepted 10.0.0.1"); };
   EXPECT_EQ(hellos(), 64);
+  welcome(peers[0]);
+  EXPECT_EQ(hellos(), 2) << "the window grows while the master is prompt";
   executor.advance(Duration::millis(500));
-  for (size_t i = 0; i < 64; ++i) welcome(peers[i]);
+  for (size_t i = 1; i < 64; ++i) welcome(peers[i]);
   EXPECT_LT(hellos(), 64) << "the window shrinks while the master is slow";
   for (size_t i = 64; i < peers.size(); ++i) welcome(peers[i]);
   EXPECT_EQ(proxy->figures().sessions, 200 + 199);
@@ -316,6 +318,47 @@ TEST_F(ProxyTest, ClientsThatStayAreResumedOnTheirConnectionsAsFastAsTheMasterAn
   keep_alive(peers.back());
   renew();
   EXPECT_THAT(told(peers.back()), ElementsAre("lease"));
+}
+
+TEST_F(ProxyTest, TheWindowOfHandshakesGrowsWithAMasterThatIsFarAwayButNotBusy) {
+  link();
+  std::vector<Peer> peers(500);
+  for (Peer& peer : peers) peer = greeting();
+  for (const int64_t window : {64, 128, 256}) {
+    ASSERT_EQ(std::ranges::count(heard(), "accepted 10.0.0.1"), window);
+    executor.advance(Duration::millis(300));
+    for (int64_t i = 0; i < window; ++i) welcome(peers[last_id]);
+  }
+}
+
+TEST_F(ProxyTest, WithANewMasterRecalledClientsWaitForThoseBeforeThemForAtMostHalfALease) {
+  clients_stay = true;
+  link();
+  std::vector<Peer> peers(100);
+  for (Peer& peer : peers) peer = client();
+  hang_up(*cell.pipe);
+  for (Peer& peer : peers) say_hello(peer);
+  last_id = 0;
+  ++epoch;
+  link();
+  const auto hellos = [&] { return std::ranges::count(heard(), "accepted 10.0.0.1"); };
+  ASSERT_EQ(hellos(), 64);
+  for (size_t i = 0; i < 64; ++i) welcome(peers[i]);
+  EXPECT_EQ(hellos(), 0);
+  keep_alive(peers[7]);
+  EXPECT_EQ(hellos(), 2);
+  const Peer moved = greeting();
+  EXPECT_EQ(hellos(), 1) << "a client that comes from elsewhere may have little time left";
+  executor.advance(Duration::millis(4'800));
+  EXPECT_EQ(hellos(), 0);
+  renew();
+  executor.advance(Duration::millis(400));
+  EXPECT_EQ(hellos(), 32) << "the window has forgotten the silent ones, and has shrunk";
+  for (size_t i = 0; i < 35; ++i) welcome(peers[i]);
+  executor.advance(Duration::millis(700));
+  EXPECT_EQ(hellos(), 0);
+  executor.advance(Duration::millis(200));
+  EXPECT_EQ(hellos(), 2);
 }
 
 TEST_F(ProxyTest, AClientThatStaysIsSentOnAfterAThirdOfItsLeaseWithoutAMaster) {

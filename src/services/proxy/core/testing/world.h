@@ -53,7 +53,7 @@ class ProxyTest : public testing::Test {
     if (!proxy) start(std::move(settings));
     cell.pipe->received.clear();
     wire::ServerMessage message;
-    message.mutable_welcome()->set_epoch(kEpoch);
+    message.mutable_welcome()->set_epoch(epoch);
     message.mutable_welcome()->set_lease_ms(static_cast<uint32_t>(kLease.ms()));
     give(*cell.pipe, message);
     ASSERT_TRUE(proxy->linked());
@@ -182,7 +182,7 @@ class ProxyTest : public testing::Test {
     wire::ClientMessage message;
     message.mutable_keep_alive()->set_strict(strict);
     message.mutable_keep_alive()->set_number(++peer.keep_alives);
-    message.mutable_keep_alive()->set_epoch(kEpoch);
+    message.mutable_keep_alive()->set_epoch(epoch);
     message.mutable_keep_alive()->set_acknowledged(peer.acted_on);
     give(*peer.pipe, message);
   }
@@ -190,7 +190,7 @@ class ProxyTest : public testing::Test {
     wire::ClientMessage message;
     *message.mutable_call() = body;
     message.mutable_call()->set_number(++peer.calls);
-    message.mutable_call()->set_epoch(kEpoch);
+    message.mutable_call()->set_epoch(epoch);
     give(*peer.pipe, message);
   }
   void read(Peer& peer) {
@@ -228,6 +228,7 @@ class ProxyTest : public testing::Test {
   std::optional<Proxy> proxy;
   std::vector<wire::Renew> renews;
   ClientId last_id = 0;
+  uint64_t epoch = kEpoch;
   bool clients_stay = false;
 };
 
