@@ -57,11 +57,13 @@ class Proxy::Client final : private env::ClientHoldings, public FramedStream {
 struct Proxy::Relaying {
   Relaying(Proxy& proxy, uint64_t linked_epoch, Duration lease)
       : epoch(linked_epoch),
+        usual_lease(lease),
         cache(proxy.settings_.cache_bytes_max),
         leases(proxy.clock_, proxy.executor_, proxy, proxy.figures_, epoch, lease),
         calls(proxy.executor_, proxy, cache, cachers, proxy.figures_, epoch) {}
 
   const uint64_t epoch;
+  const Duration usual_lease;
   absl::btree_map<ClientId, Client*> clients;
   ClientId last_id = 0;
   HandshakeWindow handshakes;  // until the master's Welcome
@@ -164,11 +166,12 @@ void Proxy::add_waiting(const Client& client) {
 }
 
 // Where thousands of clients share a busy machine, more Welcomes would only delay the leases of the clients that are in
-// the greatest hurry. Clients that hang look the same, so a client is held back for at most half of the whole lease
-// that a new master grants.
+// the greatest hurry. Clients that hang look the same, so only a lease that is longer than usual is held back, and for
+// at most half of what a new master grants.
 bool Proxy::is_held_back(uint32_t lease_ms) const {
-  return relaying_ != nullptr && relaying_->epoch != former_epoch_ && !relaying_->returns.has_room() &&
-         clock_.now() - unlinked_since_ < Duration::millis(lease_ms) / 2;
+  const Duration lease = Duration::millis(lease_ms);
+  if (relaying_ == nullptr || relaying_->epoch == former_epoch_ || lease <= relaying_->usual_lease) return false;
+  return !relaying_->returns.has_room() && clock_.now() - unlinked_since_ < lease / 2;
 }
 
 // Returns a client whose Hello can be answered now. New connections give up sooner, but must not starve the others.

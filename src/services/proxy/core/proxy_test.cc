@@ -331,8 +331,9 @@ TEST_F(ProxyTest, TheWindowOfHandshakesGrowsWithAMasterThatIsFarAwayButNotBusy) 
   }
 }
 
-TEST_F(ProxyTest, WithANewMasterRecalledClientsWaitForThoseBeforeThemForAtMostHalfALease) {
+TEST_F(ProxyTest, WithANewMasterLongLeasesWaitForTheClientsBeforeThemForAtMostHalfALease) {
   clients_stay = true;
+  lease_of_clients = kLease + Duration::millis(2);
   link();
   std::vector<Peer> peers(100);
   for (Peer& peer : peers) peer = client();
@@ -359,6 +360,25 @@ TEST_F(ProxyTest, WithANewMasterRecalledClientsWaitForThoseBeforeThemForAtMostHa
   EXPECT_EQ(hellos(), 0);
   executor.advance(Duration::millis(200));
   EXPECT_EQ(hellos(), 2);
+}
+
+TEST_F(ProxyTest, UsualLeasesNeverWaitForOtherClientsAndNoLeaseDoesUnderTheSameMaster) {
+  clients_stay = true;
+  for (const bool is_same_master : {false, true}) {
+    lease_of_clients = is_same_master ? kLease * 2 : kLease;
+    proxy.reset();
+    last_id = 0;
+    link();
+    std::vector<Peer> peers(100);
+    for (Peer& peer : peers) peer = client();
+    hang_up(*cell.pipe);
+    for (Peer& peer : peers) say_hello(peer);
+    last_id = 0;
+    if (!is_same_master) ++epoch;
+    link();
+    for (size_t i = 0; i < 64; ++i) welcome(peers[i]);
+    EXPECT_EQ(std::ranges::count(heard(), "accepted 10.0.0.1"), 100) << is_same_master;
+  }
 }
 
 TEST_F(ProxyTest, AClientThatStaysIsSentOnAfterAThirdOfItsLeaseWithoutAMaster) {

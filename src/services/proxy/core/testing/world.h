@@ -142,7 +142,7 @@ class ProxyTest : public testing::Test {
     wire::ServerMessage message;
     message.mutable_welcome()->set_session(static_cast<int64_t>(peer.id));
     message.mutable_welcome()->set_password(kPassword);
-    message.mutable_welcome()->set_lease_ms(static_cast<uint32_t>(kLease.ms()));
+    message.mutable_welcome()->set_lease_ms(static_cast<uint32_t>(lease_of_clients.ms()));
     tell(peer, message);
     wire::FromMaster identified;
     identified.mutable_identified()->set_client(peer.id);
@@ -229,6 +229,7 @@ class ProxyTest : public testing::Test {
   std::vector<wire::Renew> renews;
   ClientId last_id = 0;
   uint64_t epoch = kEpoch;
+  Duration lease_of_clients = kLease;
   bool clients_stay = false;
 };
 
