@@ -58,12 +58,14 @@ struct Proxy::Relaying {
   Relaying(Proxy& proxy, uint64_t linked_epoch, Duration lease)
       : epoch(linked_epoch),
         usual_lease(lease),
+        confirmed(proxy.clock_.now()),
         cache(proxy.settings_.cache_bytes_max),
         leases(proxy.clock_, proxy.executor_, proxy, proxy.figures_, epoch, lease),
         calls(proxy.executor_, proxy, cache, cachers, proxy.figures_, epoch) {}
 
   const uint64_t epoch;
   const Duration usual_lease;
+  Instant confirmed;  // when the master last showed that it is the master
   absl::btree_map<ClientId, Client*> clients;
   ClientId last_id = 0;
   HandshakeWindow handshakes;  // until the master's Welcome
@@ -171,7 +173,7 @@ void Proxy::add_waiting(const Client& client) {
 bool Proxy::is_held_back(uint32_t lease_ms) const {
   const Duration lease = Duration::millis(lease_ms);
   if (relaying_ == nullptr || relaying_->epoch == former_epoch_ || lease <= relaying_->usual_lease) return false;
-  return !relaying_->returns.has_room() && clock_.now() - unlinked_since_ < lease / 2;
+  return !relaying_->returns.has_room() && clock_.now() - former_confirmed_ < lease / 2;
 }
 
 // Returns a client whose Hello can be answered now. New connections give up sooner, but must not starve the others.
@@ -253,8 +255,10 @@ void Proxy::on_hello(Client& client, wire::ClientMessage message) {
 }
 
 void Proxy::recall(Client& client) {
+  // If the former master has hung, the next one may have begun long ago, and much of the lease that it granted is gone.
+  const bool is_lease_fresh = clock_.now() - former_confirmed_ < Duration::millis(client.lease_ms) / 6;
   wire::ServerMessage message;
-  message.mutable_again()->set_epoch(relaying_ != nullptr ? relaying_->epoch : 0);
+  message.mutable_again()->set_epoch(relaying_ != nullptr && is_lease_fresh ? relaying_->epoch : 0);
   client.write(wire::frame_of(message));
   client.is_recalled = true;
   client.greeted = client.welcomed = false;
@@ -368,6 +372,7 @@ void Proxy::on_unlinked() {
   unlinked_since_ = clock_.now();
   const std::unique_ptr<Relaying> former = std::move(relaying_);
   former_epoch_ = former->epoch;
+  former_confirmed_ = former->confirmed;
   std::vector<std::pair<uint32_t, uint64_t>> by_lease;  // the shortest has least time to come back
   by_lease.reserve(former->clients.size());
   for (const auto& [id, client] : former->clients) {
@@ -396,6 +401,7 @@ Result<> Proxy::on_master(wire::FromMaster message) {
       relaying_->calls.on_identified(message.identified());
       break;
     case wire::FromMaster::kRenewed:
+      relaying_->confirmed = clock_.now();
       return relaying_->leases.on_renewed(message.renewed());
     case wire::FromMaster::kCacheable:
       relaying_->calls.on_cacheable(std::move(*message.mutable_cacheable()));

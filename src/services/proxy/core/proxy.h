@@ -4,7 +4,7 @@
 //   if (auto listening = proxy.listen(network); !listening) ...
 //
 // All that it knows belongs to one link to the master. When the link ends, it asks its clients to say Hello again, and
-// resumes their sessions as fast as the next master and they answer. Clients of earlier releases do not understand
+// resumes their sessions as fast as the master and the clients answer. Clients of earlier releases do not understand
 // that, and are disconnected instead, at the pace at which they come back.
 #pragma once
 
@@ -113,6 +113,7 @@ class Proxy final : Ports, UplinkUser {
   std::unique_ptr<Relaying> relaying_;  // null: there is no link
   Instant unlinked_since_;
   uint64_t former_epoch_ = 0;  // of the link that ended then
+  Instant former_confirmed_;   // The leases of a later master began after about this time.
   log::Limit expulsion_lines_;
   chubby::Timer timer_;
   env::Job job_;

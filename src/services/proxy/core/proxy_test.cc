@@ -362,6 +362,24 @@ TEST_F(ProxyTest, WithANewMasterLongLeasesWaitForTheClientsBeforeThemForAtMostHa
   EXPECT_EQ(hellos(), 2);
 }
 
+TEST_F(ProxyTest, TheTimeForWhichTheFormerMasterWasSilentCountsAsWaiting) {
+  clients_stay = true;
+  lease_of_clients = kLease + Duration::millis(2);
+  link();
+  std::vector<Peer> peers(100);
+  for (Peer& peer : peers) peer = client();
+  executor.advance(Duration::millis(5'100));
+  ASSERT_FALSE(proxy->linked());
+  for (Peer& peer : peers) say_hello(peer);
+  last_id = 0;
+  ++epoch;
+  link();
+  for (size_t i = 0; i < 64; ++i) welcome(peers[i]);
+  EXPECT_EQ(std::ranges::count(heard(), "accepted 10.0.0.1"), 64);
+  executor.advance(Duration::seconds(1));
+  EXPECT_EQ(std::ranges::count(heard(), "accepted 10.0.0.1"), 36);
+}
+
 TEST_F(ProxyTest, UsualLeasesNeverWaitForOtherClientsAndNoLeaseDoesUnderTheSameMaster) {
   clients_stay = true;
   for (const bool is_same_master : {false, true}) {
