@@ -338,7 +338,7 @@ TEST_F(ProxyTest, WithANewMasterLongLeasesWaitForTheClientsBeforeThemForAtMostHa
   std::vector<Peer> peers(100);
   for (Peer& peer : peers) peer = client();
   hang_up(*cell.pipe);
-  for (Peer& peer : peers) say_hello(peer);
+  for (const Peer& peer : peers) say_hello(peer);
   last_id = 0;
   ++epoch;
   link();
@@ -370,7 +370,7 @@ TEST_F(ProxyTest, TheTimeForWhichTheFormerMasterWasSilentCountsAsWaiting) {
   for (Peer& peer : peers) peer = client();
   executor.advance(Duration::millis(5'100));
   ASSERT_FALSE(proxy->linked());
-  for (Peer& peer : peers) say_hello(peer);
+  for (const Peer& peer : peers) say_hello(peer);
   last_id = 0;
   ++epoch;
   link();
@@ -390,7 +390,7 @@ TEST_F(ProxyTest, UsualLeasesNeverWaitForOtherClientsAndNoLeaseDoesUnderTheSameM
     std::vector<Peer> peers(100);
     for (Peer& peer : peers) peer = client();
     hang_up(*cell.pipe);
-    for (Peer& peer : peers) say_hello(peer);
+    for (const Peer& peer : peers) say_hello(peer);
     last_id = 0;
     if (!is_same_master) ++epoch;
     link();
