@@ -335,13 +335,9 @@ TEST_F(ProxyTest, WithANewMasterLongLeasesWaitForTheClientsBeforeThemForAtMostHa
   clients_stay = true;
   lease_of_clients = kLease + Duration::millis(2);
   link();
-  std::vector<Peer> peers(100);
-  for (Peer& peer : peers) peer = client();
+  std::vector<Peer> peers = clients(100);
   hang_up(*cell.pipe);
-  for (const Peer& peer : peers) say_hello(peer);
-  last_id = 0;
-  ++epoch;
-  link();
+  return_to_next_link(peers, epoch + 1);
   const auto hellos = [&] { return std::ranges::count(heard(), "accepted 10.0.0.1"); };
   ASSERT_EQ(hellos(), 64);
   for (size_t i = 0; i < 64; ++i) welcome(peers[i]);
@@ -366,14 +362,10 @@ TEST_F(ProxyTest, TheTimeForWhichTheFormerMasterWasSilentCountsAsWaiting) {
   clients_stay = true;
   lease_of_clients = kLease + Duration::millis(2);
   link();
-  std::vector<Peer> peers(100);
-  for (Peer& peer : peers) peer = client();
+  std::vector<Peer> peers = clients(100);
   executor.advance(Duration::millis(5'100));
   ASSERT_FALSE(proxy->linked());
-  for (const Peer& peer : peers) say_hello(peer);
-  last_id = 0;
-  ++epoch;
-  link();
+  return_to_next_link(peers, epoch + 1);
   for (size_t i = 0; i < 64; ++i) welcome(peers[i]);
   EXPECT_EQ(std::ranges::count(heard(), "accepted 10.0.0.1"), 64);
   executor.advance(Duration::seconds(1));
@@ -387,13 +379,9 @@ TEST_F(ProxyTest, UsualLeasesNeverWaitForOtherClientsAndNoLeaseDoesUnderTheSameM
     proxy.reset();
     last_id = 0;
     link();
-    std::vector<Peer> peers(100);
-    for (Peer& peer : peers) peer = client();
+    std::vector<Peer> peers = clients(100);
     hang_up(*cell.pipe);
-    for (const Peer& peer : peers) say_hello(peer);
-    last_id = 0;
-    if (!is_same_master) ++epoch;
-    link();
+    return_to_next_link(peers, is_same_master ? epoch : epoch + 1);
     for (size_t i = 0; i < 64; ++i) welcome(peers[i]);
     EXPECT_EQ(std::ranges::count(heard(), "accepted 10.0.0.1"), 100) << is_same_master;
   }

@@ -170,7 +170,19 @@ class ProxyTest : public testing::Test {
     heard();
     return peer;
   }
-  // The same, with /f in its cache and in the proxy's.
+  std::vector<Peer> clients(size_t count) {
+    std::vector<Peer> peers(count);
+    for (Peer& peer : peers) peer = client();
+    return peers;
+  }
+  // The clients answer Again, and then the proxy finds a master with this epoch.
+  void return_to_next_link(const std::vector<Peer>& peers, uint64_t next_epoch) {
+    for (const Peer& peer : peers) say_hello(peer);
+    last_id = 0;
+    epoch = next_epoch;
+    link();
+  }
+  // As client(), with /f in its cache and in the proxy's.
   Peer caching_client() {
     Peer peer = client();
     read(peer);
