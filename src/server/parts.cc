@@ -217,6 +217,7 @@ Parts::Parts(const Configuration& c, os::World& world, ServiceManager& manager, 
   zookeeper_api_ = &clients;
   auto& locks = add<LocksPart>(with(tenants, chubby_settings(c)), world, replica, past, audit, tls, login);
   auto& registry = add<RegistryPart>(c.registry, replica_on_show(c), world, replica);
+  registry_ = &registry;
   const bool keys_open = c.etcd.port != 0 && !(c.etcd.tls && c.tls.client_certificates == "need");
   auto& page = add<PagePart>(c.http, page_head(c), keys_open, world, replica, clients, locks, login, registry);
   add<KeysPagePart>(page);
@@ -261,6 +262,10 @@ Parts::Parts(const Configuration& c, os::World& world, ServiceManager& manager, 
 
 Parts::~Parts() {
   while (!parts_.empty()) parts_.pop_back();
+}
+
+void Parts::await_farewell(Task done) {
+  registry_->await_farewell(std::move(done));
 }
 
 std::vector<PartFigures> Parts::figures() const {

@@ -18,6 +18,7 @@ namespace conclave::server {
 
 class CellPart;
 class MemoryPart;
+class RegistryPart;
 
 class Parts {
  public:
@@ -38,6 +39,8 @@ class Parts {
   void introduce() const { introduce_(); }
   // Returns an empty string if ZooKeeper clients should use this replica. REQUIRES: all have started.
   std::string why_not_ready() const { return why_not_ready_(); }
+  // Calls `done` when the service registry knows that this replica has left. REQUIRES: all parts have left.
+  void await_farewell(Task done);
 
  private:
   template <class P, class... Arguments>
@@ -53,6 +56,7 @@ class Parts {
   std::vector<std::unique_ptr<Part>> parts_;
   CellPart* cell_ = nullptr;
   const MemoryPart* memory_ = nullptr;
+  RegistryPart* registry_ = nullptr;
   const Part* zookeeper_api_ = nullptr;
   std::function<OpenPorts()> open_ports_;
   std::function<bool()> serves_locks_;

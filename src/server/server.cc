@@ -65,8 +65,11 @@ class Server {
 
   void stop() {
     for (const auto& part : parts_) part->stop();
-    log::info("server", "stopped");
-    process_.finish();
+    // Clients have been disconnected by now, so that they move to another replica while this one waits.
+    parts_.await_farewell([this] {
+      log::info("server", "stopped");
+      process_.finish();
+    });
   }
 
   // Fail-stop: what is on disk is not known any more, so nothing is tried that could make it worse.

@@ -290,9 +290,9 @@ def through_a_cell() -> None:
 class MemberCell(Cell):
     """A cell whose replicas are members of the registry, too."""
 
-    def __init__(self, join: Agent) -> None:
+    def __init__(self, join: Agent, replicas: int = 3) -> None:
         self.join = join
-        super().__init__()
+        super().__init__(replicas)
 
     def configure(self, replica: Replica) -> None:
         super().configure(replica)
@@ -332,6 +332,46 @@ def replicas() -> None:
         agent.stop(signal.SIGKILL)
 
 
+class LossyRelay:
+    """Forwards datagrams between one peer and `port`. It drops the next `losses` datagrams of the peer."""
+
+    def __init__(self) -> None:
+        self.socket = socket.socket(type=socket.SOCK_DGRAM)
+        self.socket.bind((HOST, 0))
+        self.port = self.socket.getsockname()[1]
+        self.losses = 0
+
+    def forward(self, port: int) -> None:
+        peer = None
+        while True:
+            datagram, sender = self.socket.recvfrom(2048)
+            if sender != (HOST, port):
+                peer = sender
+                if self.losses > 0:
+                    self.losses -= 1
+                else:
+                    self.socket.sendto(datagram, (HOST, port))
+            elif peer:
+                self.socket.sendto(datagram, peer)
+
+
+def farewell() -> None:
+    """A stopping replica repeats its farewell, so that it is not taken for dead if datagrams are lost."""
+    relay = LossyRelay()
+    agent = Agent("a", "--advertise", f"{HOST}:{relay.port}")
+    threading.Thread(target=relay.forward, args=(agent.port,), daemon=True).start()
+    agent.port = relay.port
+    try:
+        with MemberCell(agent, replicas=1) as cell:
+            cell.start()
+            wait_for(lambda: agent.services().get("zookeeper of conclave-1"), DEADLINE_S, lambda: str(agent.services()))
+            relay.losses = 2
+            expect(cell.stop() == {1: 0}, "the replica exits with 0")
+            wait_for(lambda: agent.members()["conclave-1"] == "left", DEADLINE_S, lambda: str(agent.members()))
+    finally:
+        agent.stop(signal.SIGKILL)
+
+
 def refused() -> None:
     taken = socket.create_server((HOST, 0))
     here = ["--listen", f"{HOST}:{free_ports(1)[0]}"]
@@ -358,7 +398,8 @@ def refused() -> None:
 
 CASES: dict[str, Callable[[], None]] = {"meet": meet, "killed": killed, "services": services, "keys": keys,
                                         "halves": halves, "told_at_once": told_at_once,
-                                        "through_a_cell": through_a_cell, "replicas": replicas, "refused": refused}
+                                        "through_a_cell": through_a_cell, "replicas": replicas, "farewell": farewell,
+                                        "refused": refused}
 
 if __name__ == "__main__":
     os.environ.pop("CONCLAVE_AGENT", None)

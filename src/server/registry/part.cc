@@ -143,8 +143,20 @@ void RegistryPart::reload() {
 }
 
 void RegistryPart::leave(const std::function<void()>& done) {
-  if (agent_ != nullptr) agent_->leave([] {});
+  if (agent_ != nullptr) {
+    world_.loop().cancel(timer_);
+    is_leaving_ = true;
+    agent_->leave([this] {
+      is_leaving_ = false;
+      if (after_farewell_) after_farewell_();
+    });
+  }
   done();
+}
+
+void RegistryPart::await_farewell(Task done) {
+  if (!is_leaving_) return done();
+  after_farewell_ = std::move(done);
 }
 
 void RegistryPart::look() {

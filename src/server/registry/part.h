@@ -43,7 +43,10 @@ class RegistryPart final : public Part {
   void begin() override;
   // Reads the keys again.
   void reload() override;
+  // Starts to tell the other members that this one leaves. The other parts do not wait until they have heard it.
   void leave(const std::function<void()>& done) override;
+  // Calls `done` when the other members have heard it, or after a few seconds. REQUIRES: leave() was called.
+  void await_farewell(Task done);
 
   // Null: this replica is no member.
   const registry::Agent* agent() const { return agent_.get(); }
@@ -63,6 +66,8 @@ class RegistryPart final : public Part {
   std::unique_ptr<http::Server> http_;  // null: programs cannot ask it
   std::map<ReplicaId, bool> others_;    // of the cell: are they there?
   env::TimerId timer_ = 0;
+  bool is_leaving_ = false;
+  Task after_farewell_;
 };
 
 }  // namespace conclave::server
