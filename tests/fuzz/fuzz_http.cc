@@ -81,7 +81,11 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   Bytes text = in.flag() ? head(in) : Bytes();
   text += in.take_rest();
 
-  in_pieces(text, step, [](BytesView received) { return read_request(received, kBodyMax); });
+  in_pieces(text, step, [](BytesView received) {
+    auto request = read_request(received, kBodyMax);
+    if (request && *request && (*request)->awaits_continue) request->reset();  // Its body has yet to come.
+    return request;
+  });
   in_pieces(text, step, [](BytesView received) { return read_response(received, false, false); });
   require(pieces_of(text, step) == pieces_of(text, text.size() + 1), "requests that follow each other read alike");
   const auto response = read_response(text, true);

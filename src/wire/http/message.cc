@@ -54,6 +54,25 @@ Result<std::optional<Bytes>> read_body(const Head& head, BytesView received, boo
   return Bytes(received.substr(0, length.value_or(received.size())));
 }
 
+// Returns nothing if the body is not complete yet. The limit of a chunked body includes the lines between its chunks.
+Result<std::optional<Bytes>> read_request_body(const Head& head, BytesView received, size_t body_max) {
+  const auto too_large = [] { return fail(ErrorKind::limit, "the request body is too large"); };
+  if (head.lines.contains("transfer-encoding")) {
+    if (in_small_letters(head.line("transfer-encoding")) != "chunked" || head.lines.contains("content-length")) {
+      return malformed("the request has an unsupported Transfer-Encoding");
+    }
+    auto body = join_chunks(received.substr(0, body_max));
+    if (body && !*body && received.size() > body_max) return too_large();
+    return body;
+  }
+  const std::string_view length = head.line("content-length");
+  const auto size = length.empty() ? std::optional<size_t>(0) : parse_number<size_t>(length);
+  if (!size) return malformed("Content-Length is not a number");
+  if (*size > body_max) return too_large();
+  if (received.size() < *size) return std::nullopt;
+  return Bytes(received.substr(0, *size));
+}
+
 }  // namespace
 
 Result<std::optional<Request>> read_request(BytesView received, size_t body_max) {
@@ -80,21 +99,19 @@ Result<std::optional<Request>> read_request(BytesView received, size_t body_max)
   for (std::string_view rest = query; !rest.empty();) {
     std::string_view pair = take_until('&', &rest);
     std::string name = decoded(take_until('=', &pair));
-    request.query[std::move(name)] = decoded(pair);
+    request.query[name] = decoded(pair);
+    request.parameters.emplace_back(std::move(name), decoded(pair));
   }
   request.host = in_small_letters(host);
   request.has_origin = (*head)->lines.contains("origin");
 
   if (!(*head)->fault.empty()) return malformed((*head)->fault);
-  if ((*head)->lines.contains("transfer-encoding")) return malformed("chunked requests are not supported");
-  const std::string_view length = (*head)->line("content-length");
-  const auto body = length.empty() ? std::optional<size_t>(0) : parse_number<size_t>(length);
-  if (!body) return malformed("Content-Length is not a number");
-  if (*body > body_max) return fail(ErrorKind::limit, "the request body is too large");
+  auto body = read_request_body(**head, received.substr((*head)->bytes), body_max);
+  if (!body) return std::unexpected(std::move(body.error()));
   if (first != "HTTP/1.0" && !(*head)->lines.contains("host")) return malformed("the Host header is missing");
-  // A client that asks whether to send the body is answered at once (RFC 9110, 10.1.1): it is not needed.
-  const bool asks = (*head)->lines.contains("expect");
-  if (!asks && received.size() - (*head)->bytes < *body) return std::nullopt;
+  request.awaits_continue = !*body && (*head)->lines.contains("expect");  // RFC 9110, 10.1.1
+  if (!*body && !request.awaits_continue) return std::nullopt;
+  request.body = std::move(*body).value_or(Bytes());
   return request;
 }
 
@@ -140,11 +157,12 @@ Bytes write_request(std::string_view method, std::string_view host, std::string_
 Bytes write_response(const Response& response, bool with_body) {
   // The number is what programs go by; the words are free.
   const std::string_view words = response.status < 300 ? "OK" : "Refused";
-  const std::string allow = response.allow.empty() ? "" : fmt::format("Allow: {}\r\n", response.allow);
+  std::string fields = response.allow.empty() ? "" : fmt::format("Allow: {}\r\n", response.allow);
+  for (const auto& [name, value] : response.fields) fields += fmt::format("{}: {}\r\n", name, value);
   Bytes out = fmt::format(
       "HTTP/1.1 {} {}\r\n{}Content-Type: {}\r\nContent-Length: {}\r\nCache-Control: no-store\r\n"
       "X-Content-Type-Options: nosniff\r\nConnection: close\r\n\r\n",
-      response.status, words, allow, response.type, response.body.size());
+      response.status, words, fields, response.type, response.body.size());
   if (with_body) out += response.body;
   return out;
 }

@@ -1,5 +1,6 @@
 #include "wire/http/server.h"
 
+#include <algorithm>
 #include <fmt/format.h>
 #include <utility>
 
@@ -9,6 +10,7 @@ namespace conclave::http {
 namespace {
 
 constexpr unsigned kForbidden = 403;
+constexpr Duration kFirstPause = Duration::millis(2);  // before a Later is called again; the pauses then double
 
 }  // namespace
 
@@ -36,6 +38,10 @@ class Server::Connection final : env::StreamHandler {
       const unsigned status = request.error().kind == ErrorKind::limit ? 413 : 400;
       return answer({.status = status, .body = request.error().message + "\n"});
     }
+    if (*request && (*request)->awaits_continue) {
+      if (!std::exchange(continued_, true)) stream_->write("HTTP/1.1 100 Continue\r\n\r\n");
+      return;
+    }
     request_ = *std::move(request);
     if (!request_) return;
     request_->from = stream_->peer().host;
@@ -46,14 +52,24 @@ class Server::Connection final : env::StreamHandler {
   void on_closed(const Error& /*reason*/) override { server_.connections_.erase(number_); }
 
   void ask() {
-    if (const auto response = server_.answer(*request_)) return answer(*response);
-    next(Server::kAskAgain, [this] {
-      request_->waited = request_->waited + Server::kAskAgain;
+    if (!later_) {
+      Reply reply = server_.answer(*request_);
+      if (auto* later = std::get_if<Later>(&reply)) {
+        later_ = std::move(*later);
+      } else if (const auto& response = std::get<std::optional<Response>>(reply)) {
+        return answer(*response);
+      }
+    }
+    if (const auto response = later_ ? later_(request_->waited) : std::nullopt) return answer(*response);
+    const Duration pause = later_ ? std::clamp(request_->waited, kFirstPause, Server::kAskAgain) : Server::kAskAgain;
+    next(pause, [this, pause] {
+      request_->waited = request_->waited + pause;
       ask();
     });
   }
   void answer(const Response& response) {
     answered_ = true;
+    later_ = nullptr;
     stream_->write(write_response(response, !received_.starts_with("HEAD ")));
     stream_->close_after_writes();
     be_patient();
@@ -71,6 +87,8 @@ class Server::Connection final : env::StreamHandler {
   std::unique_ptr<env::Stream> stream_;
   Bytes received_;
   std::optional<Request> request_;
+  Later later_;
+  bool continued_ = false;
   bool answered_ = false;
   env::TimerId timer_ = 0;
 };
@@ -97,7 +115,7 @@ void Server::accept(std::unique_ptr<env::Stream> stream) {
   connections_[number] = std::make_unique<Connection>(*this, number, std::move(stream));
 }
 
-std::optional<Response> Server::answer(const Request& request) const {
+Reply Server::answer(const Request& request) const {
   const auto forbid = [](std::string why) { return Response{.status = kForbidden, .body = std::move(why)}; };
   // Only clients other than browsers leave it out.
   if (on_loopback_ && !request.host.empty() && !is_own_host(request.host)) {

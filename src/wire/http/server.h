@@ -11,6 +11,8 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <utility>
+#include <variant>
 
 #include "env/executor.h"
 #include "env/network.h"
@@ -20,15 +22,20 @@ namespace conclave::http {
 
 struct ServerLimits {
   size_t connections_max = 256;
-  size_t body_max = 64 << 10;  // of a request, which is passed over
+  size_t body_max = 64 << 10;  // of a request
   Duration patience = Duration::seconds(10);
 };
+
+// Completes a request whose handler must run only once. It is called with the time waited so far until it returns a
+// response, and is destroyed then or when the client disconnects.
+using Later = std::move_only_function<std::optional<Response>(Duration waited)>;
+using Reply = std::variant<std::optional<Response>, Later>;
 
 class Server {
  public:
   // Nothing: not yet. It is asked the same again every kAskAgain, until it answers or the one who asks has gone;
   // Request::waited says for how long.
-  using Handler = std::function<std::optional<Response>(const Request&)>;
+  using Handler = std::function<Reply(const Request&)>;
   static constexpr Duration kAskAgain = Duration::millis(100);
 
   // Errors: the address cannot be bound.
@@ -46,7 +53,7 @@ class Server {
 
   Server(env::Executor& executor, Handler handler, ServerLimits limits);
   void accept(std::unique_ptr<env::Stream> stream);
-  std::optional<Response> answer(const Request& request) const;
+  Reply answer(const Request& request) const;
 
   env::Executor& executor_;
   const Handler handler_;
