@@ -48,6 +48,7 @@ Output Gossip::receive(Instant now, const Packet& packet) {
   if (packet.from == state_.config.self) return finish();  // an echo, or a copy of this machine with its id
   if (was_away()) {
     detector_.forget_all();
+    state_.output.forgot_all = true;
     anti_entropy_.ask(packet.address);
   }
   heard_at_ = now;

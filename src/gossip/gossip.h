@@ -55,6 +55,8 @@ class Gossip {
   // Whether a member of the table is there, as far as this one can tell: by what was told of it, and by its silence.
   // Of itself: what it has said.
   Life life(MemberId id) const;
+  // Whether another member was heard within the last few periods.
+  bool hears_anybody() const { return detector_.hears_anybody(); }
   bool telling() const { return !rumours_.empty(); }
   // How often others had a newer update about this member than its own. More than twice: another machine uses this id.
   uint64_t rivals() const { return rivals_; }

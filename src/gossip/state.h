@@ -16,6 +16,7 @@ namespace conclave::gossip {
 struct Output {
   std::vector<Packet> packets;    // to send, each as one datagram
   std::vector<MemberId> changed;  // members whose life or values are others now than before, here. May name one twice
+  bool forgot_all = false;        // This member was away for too long, and has dropped what it knew of the others.
 };
 
 struct State {

@@ -1,1 +1,1 @@
-conclave_module(registry COLD DEPS wire/http wire/gossip gossip env base LIBS fmt::fmt TEST_DEPS sim/world)
+conclave_module(registry COLD DEPS wire/http wire/gossip gossip env base LIBS fmt::fmt ${Z_LIBRARY} TEST_DEPS sim/world)

@@ -8,6 +8,7 @@
 #include "base/codec/text.h"
 #include "base/log.h"
 #include "env/address.h"
+#include "registry/details.h"
 #include "registry/zone.h"
 #include "wire/gossip/datagram.h"
 
@@ -79,6 +80,7 @@ Agent::Agent(const Outside& outside, AgentOptions options, std::string address)
       run_(outside.entropy.u64()),
       gossip_(config_of(outside_, options_, address_), {}, outside.clock.now()),
       roster_(gossip_, options_.id, outside.clock.now()),
+      joining_(options_.id, options_.join.size(), options_.meets),
       seal_(outside.entropy.bytes(wire::gossip::Seal::kNonceBytes)) {
   const Instant now = outside_.clock.now();
   look_at_ = tell_refused_at_ = now;
@@ -95,6 +97,8 @@ Agent::~Agent() {
 void Agent::tick() {
   const Instant now = outside_.clock.now();
   take(gossip_.tick(now));
+  if (const auto question = joining_.question(gossip_.table(), now)) send(*question);
+  note_contact();
   look_for_rivals();
   if (now >= look_at_ && !left_) look_for_others();
   if (left_ && (!gossip_.telling() || alone() || now >= leave_until_)) {
@@ -113,8 +117,14 @@ void Agent::on_datagram(const env::Address& from, BytesView bytes) {
   packet->address = env::to_string(from);
   const Instant now = outside_.clock.now();
   Output output = gossip_.receive(now, *packet);
-  if (packet->from != options_.id) roster_.heard(packet->from, now);
+  if (output.forgot_all) joining_.restart();
+  if (packet->from != options_.id) {
+    roster_.heard(packet->from, now);
+    joining_.heard(*packet, gossip_.table(), now);
+  }
   take(output);
+  if (const auto question = joining_.question(gossip_.table(), now)) send(*question);
+  note_contact();
 }
 
 void Agent::refuse(const env::Address& from, const Error& why) {
@@ -137,21 +147,38 @@ void Agent::look_for_rivals() {
 
 void Agent::take(const Output& output) {
   const Instant now = outside_.clock.now();
-  for (const Packet& packet : output.packets) {
-    const Bytes datagram = seal_.close(wire::gossip::encode(group_, options_.id, packet.message));
-    ++figures_.sent;
-    figures_.sent_bytes += datagram.size();
-    const auto sent = socket_->send(parse_literal(packet.address), datagram);
-    if (!sent)
-      log::debug("registry", "cannot send a datagram", {{"to", packet.address}, {"reason", sent.error().message}});
-  }
+  for (const Packet& packet : output.packets) send(packet);
   for (const gossip::MemberId id : output.changed) roster_.changed(id, now);
-  if (!output.changed.empty()) zone_mark_.clear();
+  if (!output.changed.empty()) note_change();
+}
+
+void Agent::send(const Packet& packet) {
+  const Bytes datagram = seal_.close(wire::gossip::encode(group_, options_.id, packet.message));
+  ++figures_.sent;
+  figures_.sent_bytes += datagram.size();
+  const auto sent = socket_->send(parse_literal(packet.address), datagram);
+  if (!sent)
+    log::debug("registry", "cannot send a datagram", {{"to", packet.address}, {"reason", sent.error().message}});
+}
+
+void Agent::note_change() {
+  ++changes_;
+  zone_mark_.clear();
+}
+
+void Agent::note_contact() {
+  const std::pair contact(joined(), gossip_.hears_anybody());
+  if (std::exchange(contact_, contact) != contact) note_change();
+}
+
+std::string Agent::zone() const {
+  const Instant now = outside_.clock.now();
+  const bool is_complete = joined() && !roster_.cut_off();
+  return std::string(is_complete ? "" : kZoneIncomplete) + write_zone(roster_.members(now), roster_.services(now));
 }
 
 const std::string& Agent::zone_mark() {
-  const Instant now = outside_.clock.now();
-  if (zone_mark_.empty()) zone_mark_ = registry::zone_mark(write_zone(roster_.members(now), roster_.services(now)));
+  if (zone_mark_.empty()) zone_mark_ = registry::zone_mark(zone());
   return zone_mark_;
 }
 
@@ -159,6 +186,14 @@ const std::string& Agent::zone_mark() {
 
 bool Agent::alone() const {
   return addresses(1).empty();
+}
+
+bool Agent::is_last_member() const {
+  const auto may_return = [this](const Member& member) { return member.id != options_.id && !member.dismissed(); };
+  for (size_t part = 0; part < gossip::Table::kParts; ++part) {
+    if (std::ranges::any_of(gossip_.table().members(part), may_return)) return false;
+  }
+  return gossip_.table().size() > 1;
 }
 
 std::vector<std::string> Agent::addresses(size_t max) const {
@@ -173,6 +208,12 @@ std::vector<std::string> Agent::addresses(size_t max) const {
 }
 
 void Agent::look_at(std::vector<env::Address> addresses) {
+  joining_.met();
+  remember(std::move(addresses));
+}
+
+void Agent::remember(std::vector<env::Address> addresses) {
+  if (!addresses.empty()) joining_.expect_former_members(outside_.clock.now());
   ask(addresses);
   for (env::Address& other : others_) {
     if (std::ranges::find(addresses, other) == addresses.end()) addresses.push_back(std::move(other));
@@ -223,14 +264,18 @@ void Agent::look_for_namesakes() {
 void Agent::ask(const std::vector<env::Address>& addresses) {
   for (const env::Address& address : addresses) {
     outside_.network.resolve(address, kLookUpPatience,
-                             alive_.guard([this](const Result<std::vector<env::Address>>& found) {
+                             alive_.guard([this, address](const Result<std::vector<env::Address>>& found) {
                                if (!found) {
                                  look_up_failure_ = found.error().message;
                                  return;
                                }
                                std::vector<std::string> literals;
                                for (const env::Address& one : *found) literals.push_back(env::to_string(one));
-                               std::erase(literals, address_);
+                               const bool names_itself = std::erase(literals, address_) > 0;
+                               const auto place = std::ranges::find(options_.join, address);
+                               if (names_itself && literals.empty() && place != options_.join.end()) {
+                                 joining_.is_own_address(static_cast<size_t>(place - options_.join.begin()));
+                               }
                                literals.resize(std::min(literals.size(), kAskedMax));
                                take(gossip_.join(outside_.clock.now(), literals));
                              }));
@@ -239,18 +284,80 @@ void Agent::ask(const std::vector<env::Address>& addresses) {
 
 // --- what it says
 
-bool Agent::announce(const Service& service) {
-  const Bytes value = to_value(service);
-  const std::string name = value_name(service.key());
+Result<> Agent::check_room(const std::vector<Service>& services) const {
+  if (services.size() > kServicesMax) {
+    return fail(ErrorKind::limit, fmt::format("a machine can have at most {} services", kServicesMax));
+  }
+  const size_t room = gossip::kValuesMax - options_.tags.size() - 2;  // The name and the maintenance take one each.
+  size_t needed = 0;
+  for (const Service& service : services) {
+    if (auto fits = check_details(service); !fits) return fits;
+    needed += to_values(service, address_host(), false).size();
+  }
+  if (needed <= room) return {};
+  return fail(ErrorKind::limit,
+              fmt::format("the tags, metadata and checks of this machine's services are too large: compressed, they "
+                          "need {} gossip values of {} bytes, and the limit is {}",
+                          needed, gossip::kValueBytesMax, room));
+}
+
+std::string Agent::address_host() const {
+  return parse_literal(address_).host;
+}
+
+bool Agent::set(const std::string& name, BytesView value) {
   const gossip::Value* held = gossip_.table().find(options_.id)->value(name);
-  if (held != nullptr && held->bytes == value) return true;
-  return gossip_.set(outside_.clock.now(), name, value);
+  if (held == nullptr ? value.empty() : held->bytes == value) return true;
+  return gossip_.set(outside_.clock.now(), name, Bytes(value));
+}
+
+bool Agent::publish(const Service& service) {
+  const std::vector<Bytes> values = to_values(service, address_host(), !maintenance_.empty());
+  for (size_t part = values.size(); part < gossip::kValuesMax; ++part) set(part_name(service.key(), part), {});
+  for (size_t part = values.size(); part-- > 0;) {
+    if (!set(part_name(service.key(), part), values[part])) return false;
+  }
+  return true;
+}
+
+// Local callers must see their change at once, so the roster does not wait for the next tick.
+void Agent::publish_pending() {
+  const auto newest = [&] { return gossip_.table().find(options_.id)->newest(); };
+  const uint64_t before = newest();
+  // A service that shrinks in the first round can make room for one that has grown.
+  for (int round = 0; round < 2; ++round) {
+    std::erase_if(pending_, [&](const std::string& key) { return publish(services_.at(key)); });
+  }
+  if (newest() != before) note_own_change();
+}
+
+void Agent::note_own_change() {
+  roster_.changed(options_.id, outside_.clock.now());
+  note_change();
+}
+
+bool Agent::announce(const Service& service) {
+  if (std::exchange(services_[service.key()], service) != service) pending_.insert(service.key());
+  publish_pending();
+  return !pending_.contains(service.key());
 }
 
 void Agent::withdraw(const std::string& service_key) {
-  const std::string name = value_name(service_key);
-  const gossip::Value* held = gossip_.table().find(options_.id)->value(name);
-  if (held != nullptr && !held->bytes.empty()) gossip_.set(outside_.clock.now(), name, {});
+  services_.erase(service_key);
+  pending_.erase(service_key);
+  for (size_t part = gossip::kValuesMax; part-- > 0;) set(part_name(service_key, part), {});
+  note_own_change();
+  publish_pending();
+}
+
+void Agent::set_maintenance(std::string_view reason) {
+  maintenance_ = one_line(reason, kReasonBytesMax);
+  // Agents up to 0.3.0 learn of it from each service. Later ones need only the value, which as the newest spreads
+  // first.
+  for (const auto& [key, service] : services_) pending_.insert(key);
+  publish_pending();
+  set(std::string(kMaintenanceValue), maintenance_);
+  note_own_change();
 }
 
 Result<> Agent::forget(const std::string& name) {

@@ -10,6 +10,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -20,6 +21,7 @@
 #include "env/executor.h"
 #include "env/network.h"
 #include "gossip/gossip.h"
+#include "registry/joining.h"
 #include "registry/roster.h"
 #include "wire/gossip/seal.h"
 
@@ -35,6 +37,7 @@ struct AgentOptions {
   std::vector<std::pair<std::string, std::string>> tags;
   std::vector<wire::gossip::Key> keys;  // none: nothing is sealed
   gossip::Config gossip;                // but for self, address, version and seed
+  bool meets = false;                   // The agent has not joined before look_at() was called or it has met others.
 };
 
 struct AgentFigures {
@@ -65,10 +68,17 @@ class Agent {
   void use_keys(std::vector<wire::gossip::Key> keys) { seal_.use(std::move(keys)); }
   // Addresses that are known by other ways, to be asked as those of the options are, beside those of before.
   void look_at(std::vector<env::Address> addresses);
+  // Like look_at(), for the addresses from the last run.
+  void remember(std::vector<env::Address> addresses);
 
-  // Tells the group of a service, or that it has changed. False: there are too many.
+  // Returns an error (limit) unless these services, and no others, can be announced together.
+  Result<> check_room(const std::vector<Service>& services) const;
+  // Tells the group of a service, or that it has changed. False: there is no room before another one makes way.
   bool announce(const Service& service);
   void withdraw(const std::string& service_key);
+  // Takes all services of this member out of use. An empty reason ends the maintenance.
+  void set_maintenance(std::string_view reason);
+  const std::string& maintenance() const { return maintenance_; }
   // The group is not to wait for a member that is gone, named by its name or id. Errors: it is there (busy), or nobody
   // is called so (not_found).
   Result<> forget(const std::string& name);
@@ -81,11 +91,19 @@ class Agent {
   // Of this process: events are counted anew in each.
   uint64_t run() const { return run_; }
   const Roster& roster() const { return roster_; }
-  // Of the records of the healthy as they are now (zone.h). Made anew only after a change, so that many may wait for
-  // one.
+  const std::string& group() const { return options_.group; }
+  // Whether the agent has learned the registry's contents since it started (joining.h).
+  bool joined() const { return joining_.done(outside_.clock.now()); }
+  // Rises whenever the roster, joined() or Roster::cut_off() changes.
+  uint64_t changes() const { return changes_; }
+  // The records of the healthy services (zone.h).
+  std::string zone() const;
+  // The mark of zone(). It is computed only after a change, so that many requests may wait for one.
   const std::string& zone_mark();
   // Whether it knows of anybody else who is there.
   bool alone() const;
+  // Whether it has known other members, and all of them were removed with forget().
+  bool is_last_member() const;
   // Of others that are there, at most `max`.
   std::vector<std::string> addresses(size_t max) const;
   const AgentFigures& figures() const { return figures_; }
@@ -99,6 +117,15 @@ class Agent {
   void refuse(const env::Address& from, const Error& why);
   void look_for_rivals();
   void take(const gossip::Output& output);
+  void send(const gossip::Packet& packet);
+  void note_change();
+  void note_own_change();
+  void note_contact();
+  std::string address_host() const;
+  // Sets or withdraws one of this member's values. Returns false if there is no room.
+  bool set(const std::string& name, BytesView value);
+  bool publish(const Service& service);
+  void publish_pending();
   void look_for_others();
   void tell_whether_alone();
   void look_for_namesakes();
@@ -111,7 +138,13 @@ class Agent {
   const uint64_t run_;
   gossip::Gossip gossip_;
   Roster roster_;
+  Joining joining_;
   std::string zone_mark_;  // empty: something has changed since
+  uint64_t changes_ = 0;
+  std::pair<bool, bool> contact_;            // joined() and Gossip::hears_anybody(), when they were last noted
+  std::map<std::string, Service> services_;  // of this member, by key
+  std::set<std::string> pending_;            // the keys of those that are not published as they are now
+  std::string maintenance_;
   wire::gossip::Seal seal_;
   std::unique_ptr<env::DatagramSocket> socket_;
   std::vector<env::Address> others_;  // look_at()

@@ -5,13 +5,17 @@
 //   K1  A check is not begun again before it has ended; it ends within its patience.
 //   K2  A service is announced when a check fails or all of them pass, so that a check without a result is never taken
 //       for either. It fails when a check has failed `failures` times running, and passes again at the first success.
+//   K3  A new definition of an announced service is announced at once. If its address or port has changed, it fails
+//       until its new checks have passed. Otherwise it keeps its health until then.
 #pragma once
 
 #include <cstdint>
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
+#include <string_view>
 #include <variant>
 #include <vector>
 
@@ -45,6 +49,13 @@ struct CheckSpec {
   Duration every = Duration::seconds(10);
   Duration patience = Duration::seconds(5);
   uint32_t failures = 2;
+  std::string id = {};  // These three are those of CheckState.
+  std::string name = {};
+  std::string notes = {};
+  std::optional<Status> initial = {};  // the status until the first result
+  Duration deregister_after = {};      // If the check is critical for this long, its service expires. 0: never.
+
+  bool is_ttl() const { return std::holds_alternative<TtlCheck>(what); }
   friend bool operator==(const CheckSpec&, const CheckSpec&) = default;
 };
 
@@ -54,12 +65,22 @@ struct ServiceSpec {
   uint16_t port = 0;
   std::vector<std::string> tags;
   std::vector<CheckSpec> checks;  // none: it passes as long as the agent lives
+  std::string address = {};       // These four are those of Service.
+  std::map<std::string, std::string> meta = {};
+  std::string given_name = {};
+  std::string given_id = {};
 
   // As announced: nothing is known of its health.
-  Service service() const {
-    return {.name = name, .id = id, .port = port, .tags = tags, .passing = false, .reason = {}};
-  }
+  Service service() const;
   friend bool operator==(const ServiceSpec&, const ServiceSpec&) = default;
+};
+
+inline constexpr size_t kOutputBytesMax = 4096;
+
+struct CheckResult {
+  Status status = Status::critical;
+  std::string output = {};
+  friend bool operator==(const CheckResult&, const CheckResult&) = default;
 };
 
 // A run of a check; destroying it ends what it has begun.
@@ -79,6 +100,8 @@ class Checks {
     env::Executor& executor;
     env::Network& network;
     RunCommand run_command;
+    // Is called with the key of a service that has reached CheckSpec::deregister_after. It may call use().
+    std::function<void(const std::string& key)> expired = nullptr;
   };
   // A service, named by its key, has passed or failed, for the first time or otherwise than before, or for another
   // reason; or it is gone (nothing).
@@ -94,6 +117,17 @@ class Checks {
   // A service, named by its key, says that it is well, or why it is not. False: there is no such service with a check
   // by time to live.
   bool renew(const std::string& key, const Result<>& health);
+
+  // The functions below require that the service exists, and take a position among its checks.
+  // Sets the result of a TTL check for that long, or for its TTL if that is shorter.
+  void renew(const std::string& key, size_t check, CheckResult result, Duration lasts);
+  // Returns nothing if the check has no result yet.
+  const std::optional<CheckResult>& result(const std::string& key, size_t check) const;
+  // Returns how long the last heartbeat of a TTL check remains valid, or 0.
+  Duration remaining(const std::string& key, size_t check) const;
+  // An empty reason ends the maintenance.
+  void set_maintenance(const std::string& key, std::string_view reason);
+  const std::string& maintenance(const std::string& key) const;
 
  private:
   class Check;

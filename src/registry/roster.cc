@@ -5,6 +5,8 @@
 #include <tuple>
 #include <utility>
 
+#include "registry/details.h"
+
 namespace conclave::registry {
 namespace {
 
@@ -27,6 +29,20 @@ std::string host_of(std::string_view address) {
   std::string_view host = address.substr(0, address.rfind(':'));
   if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
   return one_line(host, kAddressBytesMax);
+}
+
+std::string maintenance_of(const Member& member) {
+  const gossip::Value* const value = member.value(kMaintenanceValue);
+  return value == nullptr ? std::string() : one_line(value->bytes, kReasonBytesMax);
+}
+
+// No service passes while its member is in maintenance.
+Service on_member(Service service, const Member& member) {
+  if (std::string reason = maintenance_of(member); service.passing && !reason.empty()) {
+    service.passing = false;
+    service.reason = std::move(reason);
+  }
+  return service;
 }
 
 }  // namespace
@@ -131,7 +147,9 @@ void Roster::compare(MemberId id, Instant now) {
     if (life == Life::alive) known.heard = now;
     if (matters) tell(id, known, nullptr, now, to_string(life));
   }
-  const bool withdrew = compare_services(id, known, is_gone(life) ? std::vector<Service>() : services_of(*member), now);
+  std::vector<Service> services = member == nullptr ? std::vector<Service>() : describe(*member, known);
+  if (is_gone(life)) services.clear();
+  const bool withdrew = compare_services(id, known, std::move(services), now);
   if (withdrew || (was_there && is_gone(life))) {
     for (const MemberId other : namesakes(known.name, id)) tell_again(other, now);
   }
@@ -139,6 +157,24 @@ void Roster::compare(MemberId id, Instant now) {
   names_.erase({known.name, id});
   known_.erase(id);
   if (is_renamed) compare(id, now);
+}
+
+// The values of a service arrive in any order. Until all have, the previous version of the service stays listed.
+std::vector<Service> Roster::describe(const Member& member, Known& known) {
+  std::map<std::string, Described> described;
+  std::vector<Service> services;
+  for (Service& brief : services_of(member)) {
+    const std::string key = brief.key();
+    const uint64_t version = member.value(value_name(key))->version;
+    const auto before = known.described.find(key);
+    const bool is_known = before != known.described.end();
+    auto whole = is_known && before->second.version == version ? std::nullopt : with_details(std::move(brief), member);
+    if (!whole && !is_known) continue;
+    described[key] = whole ? Described{.service = *std::move(whole), .version = version} : std::move(before->second);
+    services.push_back(on_member(described[key].service, member));
+  }
+  known.described = std::move(described);
+  return services;
 }
 
 bool Roster::compare_services(MemberId id, Known& known, std::vector<Service> services, Instant now) {
@@ -173,7 +209,10 @@ std::vector<MemberRow> Roster::members(Instant now, const Tag& tag) const {
                   .life = listed_life(member),
                   .tags = {},
                   .since = {},
-                  .heard = {}};
+                  .heard = {},
+                  .host = host_of(member.address),
+                  .maintenance = maintenance_of(member),
+                  .version = member.newest()};
     for (const gossip::Value& value : member.values) {
       if (value.name.starts_with(kTagPrefix) && !value.bytes.empty()) {
         row.tags.emplace_back(one_line(value.name.substr(kTagPrefix.size()), gossip::kNameBytesMax),
@@ -192,28 +231,43 @@ std::vector<MemberRow> Roster::members(Instant now, const Tag& tag) const {
   return rows;
 }
 
-std::vector<ServiceRow> Roster::services(Instant now, std::string_view service) const {
-  std::vector<ServiceRow> rows;
-  for_each([&](const Member& member) {
-    const Life life = listed_life(member);
-    if (is_gone(life)) return;
-    const auto known = known_.find(member.id);
-    for (Service& one : services_of(member)) {
-      if (!service.empty() && one.name != service) continue;
-      ServiceRow row{.service = std::move(one),
+bool Roster::cut_off() const {
+  if (gossip_.hears_anybody()) return false;
+  bool misses_others = false;
+  for_each([&](const Member& member) { misses_others |= member.id != self_ && !is_gone(listed_life(member)); });
+  return misses_others;
+}
+
+void Roster::add_rows(const Member& member, std::string_view service, bool is_cut_off, Instant now,
+                      std::vector<ServiceRow>* rows) const {
+  const auto known = known_.find(member.id);
+  if (known == known_.end()) return;
+  for (const auto& [key, one] : known->second.described) {
+    if (!service.empty() && one.service.name != service) continue;
+    const auto told = known->second.services.find(key);
+    rows->push_back({.service = on_member(one.service, member),
                      .member = name_of(member),
                      .member_id = member.id,
                      .host = host_of(member.address),
-                     .life = life,
-                     .since = {},
-                     .heard = {}};
-      if (known != known_.end()) {
-        const auto of_service = known->second.services.find(row.service.key());
-        if (of_service != known->second.services.end()) row.since = now - of_service->second.since;
-        row.heard = member.id == self_ ? Duration() : now - known->second.heard;
-      }
-      rows.push_back(std::move(row));
-    }
+                     .life = listed_life(member),
+                     .since = told == known->second.services.end() ? Duration() : now - told->second.since,
+                     .heard = member.id == self_ ? Duration() : now - known->second.heard,
+                     .version = one.version,
+                     .cut_off = is_cut_off && member.id != self_});
+  }
+}
+
+std::vector<ServiceRow> Roster::services_on(MemberId id, Instant now) const {
+  std::vector<ServiceRow> rows;
+  if (const Member* const member = gossip_.table().find(id))
+    add_rows(*member, {}, !gossip_.hears_anybody(), now, &rows);
+  return rows;
+}
+
+std::vector<ServiceRow> Roster::services(Instant now, std::string_view service) const {
+  std::vector<ServiceRow> rows;
+  for_each([&](const Member& member) {
+    if (!is_gone(listed_life(member))) add_rows(member, service, !gossip_.hears_anybody(), now, &rows);
   });
   std::ranges::sort(rows, {}, [](const ServiceRow& row) {
     return std::tie(row.service.name, row.member, row.member_id, row.service.id);

@@ -33,6 +33,9 @@ struct MemberRow {
   std::vector<std::pair<std::string, std::string>> tags;
   Duration since;
   Duration heard;
+  std::string host = {};         // the address without its port
+  std::string maintenance = {};  // the reason, if the member is in maintenance
+  uint64_t version = 0;          // rises whenever the member announces anything
 };
 
 struct ServiceRow {
@@ -43,8 +46,14 @@ struct ServiceRow {
   gossip::Life life = gossip::Life::alive;
   Duration since;
   Duration heard;
+  uint64_t version = 0;  // rises whenever the service changes
+  bool cut_off = false;  // The service is on another member, and this agent hears no other member.
 
   bool healthy() const { return life == gossip::Life::alive && service.passing; }
+  // If a service has such an instance, clients are not sent to its instances on machines that may be unreachable.
+  bool preferred() const { return healthy() && !cut_off; }
+  // Where clients reach the instance.
+  const std::string& address() const { return service.address.empty() ? host : service.address; }
 };
 
 struct EventRow {
@@ -75,6 +84,10 @@ class Roster {
   std::vector<MemberRow> members(Instant now, const Tag& tag = {}) const;
   // Of all services, or of one; by service and member. Those of members that are gone are left out.
   std::vector<ServiceRow> services(Instant now, std::string_view service = {}) const;
+  // Returns the services of one member, also if it is dead.
+  std::vector<ServiceRow> services_on(gossip::MemberId id, Instant now) const;
+  // Whether this member knows others that should answer, but hears none of them. Its knowledge may then be incomplete.
+  bool cut_off() const;
   // Those with higher numbers, the oldest first. The first one ever has the number 1. A number that is still to come
   // was heard before this member began again: then all are new.
   std::vector<EventRow> events(Instant now, uint64_t after = 0) const;
@@ -86,12 +99,17 @@ class Roster {
     Service service;
     Instant since;
   };
+  struct Described {  // the last version of a service whose details had all arrived
+    Service service;
+    uint64_t version = 0;
+  };
   struct Known {                       // what was told of a member
     std::string name;                  // empty: nothing yet
     std::optional<gossip::Life> life;  // likewise
     Instant since;
     Instant heard;
     std::map<std::string, KnownService> services;  // by key
+    std::map<std::string, Described> described;    // by key
 
     bool is_there() const { return life && *life <= gossip::Life::suspected; }
   };
@@ -102,6 +120,10 @@ class Roster {
 
   // Tells what is otherwise now than it was told.
   void compare(gossip::MemberId id, Instant now);
+  // Updates `known.described`, and returns those services.
+  static std::vector<Service> describe(const gossip::Member& member, Known& known);
+  void add_rows(const gossip::Member& member, std::string_view service, bool is_cut_off, Instant now,
+                std::vector<ServiceRow>* rows) const;
   // Returns whether a service was withdrawn.
   bool compare_services(gossip::MemberId id, Known& known, std::vector<Service> services, Instant now);
   void tell(gossip::MemberId id, const Known& known, const Service* service, Instant now, std::string_view what);

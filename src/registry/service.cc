@@ -19,7 +19,78 @@ bool is_tag_letter(char c) {
   return is_letter(c) || (c >= 'A' && c <= 'Z') || c == '.' || c == ':' || c == '/' || c == '=';
 }
 
+Result<> check_text(std::string_view what, std::string_view text, size_t max) {
+  if (text.size() <= max && one_line(text, max) == text) return {};
+  return fail(ErrorKind::invalid_argument,
+              fmt::format("{} \"{}\" is not valid: use at most {} bytes of UTF-8 without control characters", what,
+                          one_line(text, kReasonBytesMax), max));
+}
+
+Result<> check_count(std::string_view what, size_t count, size_t max) {
+  if (count <= max) return {};
+  return fail(ErrorKind::invalid_argument,
+              fmt::format("the service has more than {} {}, which is the limit", max, what));
+}
+
+Result<> check_address(std::string_view address) {
+  constexpr size_t kHostBytesMax = 253;
+  constexpr size_t kIpv6BytesMax = 45;
+  bool is_valid = address.size() <= kHostBytesMax;
+  if (address.contains(':')) {
+    is_valid = address.size() <= kIpv6BytesMax &&
+               address.find_first_not_of("0123456789abcdefABCDEF:.") == std::string_view::npos;
+  } else {
+    for (std::string_view rest = address; is_valid && !rest.empty();) {
+      is_valid = check_name(lower_case(take_until('.', &rest)), kMemberNameMax).has_value();
+    }
+  }
+  if (is_valid) return {};
+  return fail(ErrorKind::invalid_argument,
+              fmt::format("\"{}\" is not a valid service address: use an IP address or host name, without a port",
+                          one_line(address, kReasonBytesMax)));
+}
+
 }  // namespace
+
+std::string Service::check_id(size_t index) const {
+  if (!checks[index].id.empty()) return checks[index].id;
+  return checks.size() == 1 ? fmt::format("service:{}", api_id()) : fmt::format("service:{}:{}", api_id(), index + 1);
+}
+
+bool is_host_name(std::string_view address) {
+  return !address.contains(':') && address.find_first_not_of("0123456789.") != std::string_view::npos;
+}
+
+Result<> check_service(const Service& service) {
+  Result<> first;
+  const auto require = [&](Result<> result) {
+    if (first) first = std::move(result);
+  };
+  require(check_name(service.name, kServiceNameMax));
+  if (lower_case(service.api_name()) != service.name) {
+    require(fail(ErrorKind::invalid_argument, "the service has two different names"));
+  }
+  require(check_text("the service ID", service.given_id, kIdBytesMax));
+  require(check_address(service.address));
+  require(check_count("tags", service.tags.size(), kServiceTagsMax));
+  for (const std::string& tag : service.tags) require(check_text("the tag", tag, kTextBytesMax));
+  require(check_count("metadata entries", service.meta.size(), kMetaMax));
+  for (const auto& [key, value] : service.meta) {
+    if (!check_name(lower_case(key), kIdBytesMax)) {
+      require(fail(ErrorKind::invalid_argument,
+                   fmt::format("\"{}\" is not a valid metadata key: use 1 to {} letters, digits, - and _",
+                               one_line(key, kReasonBytesMax), kIdBytesMax)));
+    }
+    require(check_text("the metadata value", value, kTextBytesMax));
+  }
+  require(check_count("health checks", service.checks.size(), kChecksMax));
+  for (const CheckState& check : service.checks) {
+    require(check_text("the check ID", check.id, kIdBytesMax));
+    require(check_text("the check name", check.name, kTextBytesMax));
+    require(check_text("the check note", check.notes, kTextBytesMax));
+  }
+  return first;
+}
 
 std::string one_line(std::string_view text, size_t max) {
   std::string out(text.substr(0, max));
@@ -58,7 +129,11 @@ std::optional<std::string_view> service_of(std::string_view value_name) {
 Bytes to_value(const Service& service) {
   Bytes out = fmt::format("passing={}\n", service.passing ? 1 : 0);
   if (service.port != 0) out += fmt::format("port={}\n", service.port);
-  if (!service.tags.empty()) out += fmt::format("tags={}\n", fmt::join(service.tags, ","));
+  std::vector<std::string_view> tags;
+  for (const std::string& tag : service.tags) {
+    if (tags.size() < kTagsMax && check_tag(tag)) tags.emplace_back(tag);
+  }
+  if (!tags.empty()) out += fmt::format("tags={}\n", fmt::join(tags, ","));
   if (!service.reason.empty()) out += fmt::format("reason={}\n", one_line(service.reason, kReasonBytesMax));
   return out;
 }

@@ -1,5 +1,6 @@
 #include "registry/zone.h"
 
+#include <algorithm>
 #include <fmt/format.h>
 #include <map>
 #include <set>
@@ -11,9 +12,15 @@
 namespace conclave::registry {
 namespace {
 
-// "A" or "AAAA"; the host of a member is a literal address.
+// "A" or "AAAA". REQUIRES: `host` is a literal address.
 std::string address_record(std::string_view host) {
   return fmt::format("{} {}", host.contains(':') ? "AAAA" : "A", host);
+}
+
+// SRV records need a name for a service's own IP address.
+std::string name_of_address(std::string address) {
+  std::ranges::replace_if(address, [](char c) { return c == '.' || c == ':'; }, '-');
+  return fmt::format("ip-{}.addr", lower_case(address));
 }
 
 }  // namespace
@@ -29,18 +36,27 @@ std::string write_zone(const std::vector<MemberRow>& members, const std::vector<
     return machines[name] > 1 ? fmt::format("{:016x}", id.value) : name;
   };
   std::set<std::string> healthy;
+  std::set<std::string> own_addresses;
   for (const ServiceRow& row : services) {
-    if (row.healthy()) healthy.insert(row.service.name);
+    if (row.preferred()) healthy.insert(row.service.name);
   }
   for (const ServiceRow& row : services) {
     const std::string& name = row.service.name;
-    if (!row.service.passing || (healthy.contains(name) && !row.healthy())) continue;
-    out += fmt::format("{} {}\n", name, address_record(row.host));
-    if (row.service.port == 0) continue;
-    const std::string record =
-        fmt::format("SRV 0 10 {} {}.member", row.service.port, target(row.member, row.member_id));
+    if (!row.service.passing || (healthy.contains(name) && !row.preferred())) continue;
+    const std::string& own = row.service.address;
+    if (!is_host_name(own)) out += fmt::format("{} {}\n", name, address_record(row.address()));
+    if (row.service.port == 0 && !is_host_name(own)) continue;
+    std::string place = target(row.member, row.member_id) + ".member";
+    if (is_host_name(own)) {
+      place = own.ends_with('.') ? own : own + ".";
+    } else if (row.address() != row.host) {
+      place = name_of_address(own);
+      own_addresses.insert(own);
+    }
+    const std::string record = fmt::format("SRV 0 10 {} {}", row.service.port, place);
     out += fmt::format("{} {}\n_{}._tcp {}\n", name, record, name, record);
   }
+  for (const std::string& own : own_addresses) out += fmt::format("{} {}\n", name_of_address(own), address_record(own));
   for (const MemberRow& row : members) {
     if (row.life > gossip::Life::suspected) continue;
     const std::string host = row.address.substr(0, row.address.rfind(':'));
@@ -54,6 +70,7 @@ std::string write_zone(const std::vector<MemberRow>& members, const std::vector<
 
 std::vector<ZoneRecord> read_zone(std::string_view text) {
   std::vector<ZoneRecord> records;
+  if (text.starts_with(kZoneIncomplete)) text.remove_prefix(kZoneIncomplete.size());
   while (!text.empty()) {
     std::string_view line = take_until('\n', &text);
     const std::string_view name = take_until(' ', &line);

@@ -4,6 +4,10 @@
 //   web A 10.0.0.1                        a name, relative to the zone, and a record as in a file of `conclave dns`
 //   web SRV 0 10 8080 m1.member
 //
+// A text that begins with kZoneIncomplete may lack services, so a name server must not deny a name that is missing from
+// it. An agent that has not joined the registry yet sends such a text with the status 503, which earlier name servers
+// treat as a failure.
+//
 // To wait for a change, the name server says in its question which text it has. Agents before that know no such
 // question and answer at once, with the text that they have now. Pure.
 #pragma once
@@ -21,6 +25,8 @@ struct ServiceRow;
 
 inline constexpr char kZonePath[] = "/v1/zone";
 inline constexpr char kZoneType[] = "text/dns";
+inline constexpr std::string_view kZoneIncomplete = "; incomplete\n";
+inline constexpr unsigned kZoneNotJoined = 503;
 
 // Where nobody is healthy, instances count whose machine is only suspected.
 std::string write_zone(const std::vector<MemberRow>& members, const std::vector<ServiceRow>& services);

@@ -16,10 +16,11 @@ DEADLINE_S = hang_guard(20)
 class Agent:
     """One `conclave agent`."""
 
-    def __init__(self, name: str, *arguments: object, join: "Agent | None" = None) -> None:
+    def __init__(self, name: str, *arguments: object, join: "Agent | None" = None,
+                 ports: list[int] | None = None, program: pathlib.Path | None = None) -> None:
         self.name = name
-        self.port, self.http_port = free_ports(2)
-        command = [conclave_binary(), "agent", "--name", name, "--listen", f"{HOST}:{self.port}",
+        self.port, self.http_port = self.ports = ports or free_ports(2)
+        command = [str(program or conclave_binary()), "agent", "--name", name, "--listen", f"{HOST}:{self.port}",
                    "--http", f"{HOST}:{self.http_port}", *map(str, arguments)]
         if join:
             command += ["--join", f"{HOST}:{join.port}"]

@@ -61,7 +61,8 @@ long_applications() {
 }
 
 long_peers() {
-  setup_groups full && build_preset release conclave && "$PYTHON" -u "$ROOT/tests/system/zookeeper_39.py"
+  setup_groups full && build_preset release conclave && "$PYTHON" -u "$ROOT/tests/system/zookeeper_39.py" &&
+    "$PYTHON" -B -u "$ROOT/tests/applications/consul_compare.py" --seed 20260101
 }
 
 long_memory() {

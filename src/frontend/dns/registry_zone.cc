@@ -74,9 +74,13 @@ void RegistryZone::ask() {
 Instant RegistryZone::take(const Result<http::Response>& response) {
   const Instant now = clock_.now();
   const Instant usual = std::max(now, asked_at_ + kAskEvery);
+  const bool not_joined =
+      response && response->status == registry::kZoneNotJoined && response->type == registry::kZoneType;
   std::string failure;
   if (!response) {
     failure = response.error().message;
+  } else if (not_joined) {
+    failure = "the agent has not joined the registry yet";
   } else if (response->status != 200) {
     failure = fmt::format("status {}", response->status);
   } else if (response->type != registry::kZoneType) {
@@ -93,7 +97,10 @@ Instant RegistryZone::take(const Result<http::Response>& response) {
     }
   }
   failure_ = std::move(failure);
-  if (!failure_.empty()) return usual;
+  // A restarted agent knows less than it did before, so its earlier records are kept for as long as R1 allows.
+  const bool has_better = was_joined_ && now + kAskEvery * 2 - heard_at_ <= kOldMax;
+  if (!failure_.empty() && (!not_joined || has_better)) return usual;
+  was_joined_ = !not_joined;
   is_heard_ = true;
   heard_at_ = now;
   if (response->body == text_) return usual;
@@ -122,6 +129,11 @@ void RegistryZone::look_up(const Name& name, Done done) {
                                          fmt::format("the agent at {}: {}", env::to_string(options_.agent), failure_)));
   }
   const auto found = names_.find(relative(name, options_.apex));
+  if (found == names_.end() && text_.starts_with(registry::kZoneIncomplete) && name != options_.apex) {  // R2
+    return done(conclave::chubby::failed(
+        conclave::chubby::CallCode::unknown,
+        fmt::format("the agent at {} is not in contact with the registry", env::to_string(options_.agent))));
+  }
   if (found == names_.end()) return done(NodeRecords());
   done(NodeRecords{.exists = true, .parts = {found->second}});
 }

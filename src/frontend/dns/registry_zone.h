@@ -1,8 +1,9 @@
 // A zone of the healthy services that an agent of the registry knows (registry/zone.h). The agent answers as soon as
 // they change, and works without a majority of the cell too. Loop thread only.
 //
-// Invariant R1: every answer is based on data that the agent sent within kOldMax; otherwise look_up() fails, and
-// resolvers ask another name server.
+// Invariants (when look_up() fails, resolvers ask another name server):
+//   R1  Every answer is based on data that the agent sent within kOldMax; otherwise look_up() fails.
+//   R2  A name is denied only if the agent knows the whole registry; otherwise look_up() fails for a missing name.
 #pragma once
 
 #include <cstdint>
@@ -57,6 +58,7 @@ class RegistryZone final : public ZoneSource {
   std::string text_;                      // that the records were read from
   std::map<std::string, Records> names_;  // relative to the zone, in small letters. Null: there are names below it
   bool is_heard_ = false;
+  bool was_joined_ = false;  // whether text_ came from an agent that had joined the registry
   Instant heard_at_;
   std::string failure_ = "the registry agent has not been queried yet";
 };

@@ -24,7 +24,8 @@ constexpr char kJson[] = "application/json";
 constexpr char kPaths[] =
     "GET /v1/members, /v1/services, /v1/services/NAME, /v1/events?run=RUN&after=NUMBER&wait_ms=MS, /v1/agent, "
     "/v1/zone?known=HASH&wait_ms=MS; ?text: as a table\nPUT /v1/services/NAME[/ID]/pass, "
-    "/v1/services/NAME[/ID]/fail?reason=TEXT, /v1/members/NAME/forget\n";
+    "/v1/services/NAME[/ID]/fail?reason=TEXT, /v1/members/NAME/forget\nConsul's calls for service discovery: "
+    "/v1/agent/, /v1/catalog/, /v1/health/\n";
 constexpr uint64_t kWaitMsMax = 60'000;
 
 // --- JSON
@@ -51,12 +52,15 @@ std::string to_json(const ServiceRow& row) {
   std::vector<std::string> tags;
   tags.reserve(row.service.tags.size());
   for (const std::string& tag : row.service.tags) tags.push_back(json_string(tag));
+  std::vector<std::string> meta;
+  meta.reserve(row.service.meta.size());
+  for (const auto& [key, value] : row.service.meta) meta.push_back(json_string(key) + ":" + json_string(value));
   return fmt::format(
       R"({{"service":{},"member":{},"host":{},"port":{},"tags":{},"healthy":{},"passing":{},"reason":{},"state":"{}",)"
-      R"("since_ms":{},"heard_ms":{},"service_id":{},"member_id":"{:016x}"}})",
-      json_string(row.service.name), json_string(row.member), json_string(row.host), row.service.port, list(tags),
+      R"("since_ms":{},"heard_ms":{},"service_id":{},"member_id":"{:016x}","meta":{{{}}}}})",
+      json_string(row.service.name), json_string(row.member), json_string(row.address()), row.service.port, list(tags),
       row.healthy(), row.service.passing, json_string(row.service.reason), registry::to_string(row.life),
-      row.since.ms(), row.heard.ms(), json_or_null(row.service.id), row.member_id.value);
+      row.since.ms(), row.heard.ms(), json_or_null(row.service.id), row.member_id.value, fmt::join(meta, ","));
 }
 
 std::string to_json(const EventRow& row) {
@@ -93,7 +97,7 @@ Cells to_cells(const ServiceRow& row) {
                                                      : std::string(registry::to_string(row.life));
   return {row.service.key(),
           row.member,
-          row.service.port == 0 ? row.host : env::to_string({.host = row.host, .port = row.service.port}),
+          row.service.port == 0 ? row.address() : env::to_string({.host = row.address(), .port = row.service.port}),
           health,
           age_text(row.since),
           age_text(row.heard),
@@ -125,26 +129,29 @@ http::Response show(const http::Request& request, const Answering& from, std::st
         text += fmt::format("{} gossip datagrams were refused: check that all members use the same keys and group\n",
                             refused);
     }
+    if (!from.agent.joined()) text += "The agent has not joined the registry yet, so this list may be incomplete\n";
     return {.body = printable_lines(text)};  // others have said what is in it
   }
   std::vector<std::string> items;
   items.reserve(rows.size());
   for (const Row& row : rows) items.push_back(to_json(row));
   return {.type = kJson,
-          .body = fmt::format(R"({{"run":"{:016x}","agent":{},"silence_ms":{},"{}":{}}})"
+          .body = fmt::format(R"({{"run":"{:016x}","joined":{},"agent":{},"silence_ms":{},"{}":{}}})"
                               "\n",
-                              from.agent.run(), json_string(from.agent.name()), silence.ms(), name, list(items))};
+                              from.agent.run(), from.agent.joined(), json_string(from.agent.name()), silence.ms(), name,
+                              list(items))};
 }
 
 http::Response about_the_agent(const Answering& from) {
   const registry::AgentFigures& figures = from.agent.figures();
   return {.type = kJson,
           .body = fmt::format(R"({{"name":{},"id":"{:016x}","address":{},"alone":{},"silence_ms":{},"sent":{},)"
-                              R"("sent_bytes":{},"received":{},"refused":{},"run":"{:016x}"}})"
+                              R"("sent_bytes":{},"received":{},"refused":{},"run":"{:016x}","joined":{}}})"
                               "\n",
                               json_string(from.agent.name()), from.agent.id().value, json_string(from.agent.address()),
                               from.agent.alone(), from.agent.roster().silence(from.clock.now()).ms(), figures.sent,
-                              figures.sent_bytes, figures.received, figures.refused, from.agent.run())};
+                              figures.sent_bytes, figures.received, figures.refused, from.agent.run(),
+                              from.agent.joined())};
 }
 
 // "web" of "/v1/services/web/pass", by what is before and behind it. Nothing: it is another path.
@@ -221,7 +228,11 @@ http::Response answer_now(const Answering& from, const http::Request& request) {
     // "web/pass" is none: nobody is to believe that he has said so by GET.
     const auto good = registry::check_name(name, registry::kServiceNameMax);
     if (!good) return {.status = 404, .body = fmt::format("{}\n{}", good.error().message, kPaths)};
-    return show(request, from, "services", roster.services(now, name));
+    const std::vector<ServiceRow> rows = roster.services(now, name);
+    if (rows.empty() && (!from.agent.joined() || roster.cut_off())) {
+      return {.status = 503, .body = "the agent is not in contact with the registry, and does not know this service\n"};
+    }
+    return show(request, from, "services", rows);
   }
   if (path == "/v1/events") {
     const auto after = heard_until(from, request);
@@ -231,7 +242,9 @@ http::Response answer_now(const Answering& from, const http::Request& request) {
   }
   if (path == "/v1/agent") return about_the_agent(from);
   if (path == registry::kZonePath) {
-    return {.type = registry::kZoneType, .body = registry::write_zone(roster.members(now), roster.services(now))};
+    return {.status = from.agent.joined() ? 200 : registry::kZoneNotJoined,
+            .type = registry::kZoneType,
+            .body = from.agent.zone()};
   }
   return {.status = 404, .body = kPaths};
 }

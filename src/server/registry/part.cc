@@ -11,7 +11,6 @@
 #include "base/log.h"
 #include "base/server_number.h"
 #include "replica/vitals/report.h"
-#include "server/registry/answers.h"
 #include "server/registry/files.h"
 #include "settings/server_line.h"
 #include "settings/spelling/scalars.h"
@@ -119,12 +118,10 @@ Result<> RegistryPart::join() {
 
   const auto port = static_cast<uint16_t>(settings_.http_port);
   if (port == 0) return {};
-  auto http =
-      http::Server::listen(world.executor, world.network, {.host = kLoopback, .port = port},
-                           [this, &clock = world.clock](const http::Request& request) {
-                             const auto nothing_to_renew = [](const std::string&, const Result<>&) { return false; };
-                             return answer({.agent = *agent_, .clock = clock, .renew = nothing_to_renew}, request);
-                           });
+  api_ = std::make_unique<RegistryApi>(RegistryApi::Parts{.agent = *agent_, .clock = world.clock});
+  auto http = http::Server::listen(
+      world.executor, world.network, {.host = kLoopback, .port = port},
+      [this](const http::Request& request) { return api_->answer(request); }, RegistryApi::kLimits);
   if (http) {
     http_ = *std::move(http);
   } else {

@@ -14,6 +14,7 @@
 #include "registry/agent.h"
 #include "server/part.h"
 #include "server/places.h"
+#include "server/registry/api.h"
 #include "server/registry/settings.h"
 #include "server/replica/part.h"
 #include "wire/http/server.h"
@@ -63,6 +64,7 @@ class RegistryPart final : public Part {
   os::World& world_;
   ReplicaPart& replica_;
   std::unique_ptr<registry::Agent> agent_;
+  std::unique_ptr<RegistryApi> api_;
   std::unique_ptr<http::Server> http_;  // null: programs cannot ask it
   std::map<ReplicaId, bool> others_;    // of the cell: are they there?
   env::TimerId timer_ = 0;

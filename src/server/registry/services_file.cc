@@ -5,6 +5,8 @@
 #include <optional>
 #include <utility>
 
+#include "registry/details.h"
+#include "server/consul/addresses.h"
 #include "settings/server_line.h"
 #include "settings/spelling/near.h"
 #include "settings/toml_library.h"
@@ -15,11 +17,10 @@ namespace {
 using registry::CheckSpec;
 using registry::ServiceSpec;
 
-constexpr std::string_view kServiceKeys[] = {"name", "id", "port", "tags", "check"};
+constexpr std::string_view kServiceKeys[] = {"name", "id", "port", "address", "tags", "meta", "check"};
 constexpr std::string_view kCheckKeys[] = {"tcp", "http", "command", "ttl_ms", "every_ms", "timeout_ms", "failures"};
 constexpr int64_t kPauseMsMin = 100, kPauseMsMax = 86'400'000;
 constexpr int64_t kFailuresMax = 100;
-constexpr uint16_t kHttpPort = 80;
 
 class ServicesFile {
  public:
@@ -97,7 +98,12 @@ class ServicesFile {
       } else if (key == "port") {
         service.port = static_cast<uint16_t>(number(key, node, 1, 65'535).value_or(0));
       } else if (key == "tags") {
-        take_tags(node, &service);
+        service.tags = texts(key, node).value_or(std::vector<std::string>());
+      } else if (key == "address") {
+        service.address = text(key, node).value_or("");
+        if (const auto good = check_service_ip(service.address); !good) wrong(node, good.error().message);
+      } else if (key == "meta") {
+        take_meta(node, &service);
       } else if (key == "check") {
         for_tables("service.check", node, [&](const toml::table& check) { take_check(check, &service); });
       } else {
@@ -113,15 +119,16 @@ class ServicesFile {
     if (std::ranges::any_of(services_, [&](const ServiceSpec& other) { return other.service().key() == name; })) {
       return wrong(table, fmt::format("two services are named {}: give each a unique id", name));
     }
+    if (registry::check_name(service.name, registry::kServiceNameMax)) {
+      if (const auto good = registry::check_details(service.service()); !good) wrong(table, good.error().message);
+    }
     services_.push_back(std::move(service));
   }
 
-  void take_tags(const toml::node& node, ServiceSpec* service) {
-    service->tags = texts("tags", node).value_or(std::vector<std::string>());
-    if (service->tags.size() > registry::kTagsMax)
-      wrong(node, fmt::format("the service has more than {} tags, which is the limit", registry::kTagsMax));
-    for (const std::string& tag : service->tags) {
-      if (const auto good = registry::check_tag(tag); !good) wrong(node, good.error().message);
+  void take_meta(const toml::node& node, ServiceSpec* service) {
+    if (!node.is_table()) return wrong(node, "meta must be a table of strings: { version = \"2\" }");
+    for (const auto& [key, value] : *node.as_table()) {
+      service->meta[std::string(key.str())] = text(key.str(), value).value_or("");
     }
   }
 
@@ -167,22 +174,9 @@ class ServicesFile {
   }
 
   void take_http(std::string_view value, const toml::node& node, CheckSpec* check) {
-    constexpr std::string_view kBegin = "http://";
-    if (value.starts_with("https://")) {
-      return wrong(node, "http: HTTPS is not supported; use command = [\"curl\", \"-fsS\", \"https://...\"]");
-    }
-    if (!value.starts_with(kBegin)) return wrong(node, "http: the health check URL must begin with http://");
-    value.remove_prefix(kBegin.size());
-    const std::string authority(value.substr(0, value.find_first_of("/?#")));
-    value.remove_prefix(authority.size());
-    const bool plain = std::ranges::all_of(value, [](char c) { return c > ' ' && c <= '~'; });
-    if (!plain) return wrong(node, "http: spaces and non-ASCII characters in the URL must be encoded as %XX");
-    const bool has_port = authority.rfind(':') != std::string::npos && !authority.ends_with(']');
-    const auto address = settings::parse_address(has_port ? authority : fmt::format("{}:{}", authority, kHttpPort));
-    if (!address) return wrong(node, fmt::format("http: {}", address.error().message));
-    const std::string_view target = value.substr(0, value.find('#'));
-    check->what = registry::HttpCheck{
-        .address = *address, .target = target.starts_with('/') ? std::string(target) : fmt::format("/{}", target)};
+    const auto target = parse_check_url(value);
+    if (!target) return wrong(node, fmt::format("http: {}", target.error().message));
+    check->what = *target;
   }
 
   const std::string path_;

@@ -5,12 +5,14 @@
 
 #include "base/log.h"
 #include "server/registry/files.h"
+#include "server/registry/saved_services.h"
 #include "settings/server_line.h"
 
 namespace conclave::cli {
 namespace {
 
 constexpr Duration kKeepMemoryEvery = Duration::seconds(60);
+constexpr Duration kKeepFirstContactEvery = Duration::millis(500);
 constexpr size_t kRememberedMax = 32;
 
 }  // namespace
@@ -20,7 +22,7 @@ AgentCommand::AgentCommand(CellRun& run, AgentCommandOptions options,
     : run_(run), options_(std::move(options)), programs_(run.world().loop()) {
   run_.reached();  // nothing here waits for a cell
   const auto finish = [this] { run_.finish(kCellDone); };
-  process.on_stop([this, finish] { checks_ == nullptr ? finish() : agent_->leave(finish); }, finish);
+  process.on_stop([this, finish] { http_ == nullptr ? finish() : agent_->leave(finish); }, finish);
   process.on_readiness(nullptr);
   if (const auto started = start(services); !started) {
     run_.complain(started.error().message);
@@ -42,35 +44,20 @@ Result<> AgentCommand::start(const std::vector<registry::ServiceSpec>& services)
   if (!agent) return fail(agent.error().kind, fmt::format("--listen: {}", agent.error().message));
   agent_ = *std::move(agent);
 
-  auto http = http::Server::listen(
-      world.executor, world.network, options_.http, [this, &clock = world.clock](const http::Request& request) {
-        return server::answer({.agent = *agent_,
-                               .clock = clock,
-                               .renew = [this](const std::string& service,
-                                               const Result<>& health) { return checks_->renew(service, health); }},
-                              request);
-      });
-  if (!http) {
-    agent_.reset();  // before others hear of a member that is none
-    return fail(http.error().kind, fmt::format("--http: {}", http.error().message));
+  if (auto started = start_services(services).and_then([this] { return start_http(); }); !started) {
+    // Others must not hear of a member that has failed to start, and its saved state must stay as it is.
+    api_.reset();
+    services_.reset();
+    saver_.reset();
+    agent_.reset();
+    return started;
   }
-  http_ = *std::move(http);
 
   std::vector<env::Address> others;
   for (const std::string& other : memory_.others) {
     if (auto address = settings::parse_address(other)) others.push_back(*std::move(address));
   }
-  agent_->look_at(std::move(others));
-
-  checks_ = std::make_unique<registry::Checks>(
-      registry::Checks::Outside{
-          .clock = world.clock,
-          .executor = world.executor,
-          .network = world.network,
-          .run_command = [this](const registry::CommandCheck& check,
-                                registry::CheckDone done) { return programs_.run(check, std::move(done)); }},
-      [this](const std::string& key, const registry::Service* service) { on_service(key, service); });
-  checks_->use(services);
+  agent_->remember(std::move(others));
 
   log::info("registry", "gossips",
             {{"name", agent_->name()},
@@ -90,6 +77,49 @@ Result<> AgentCommand::start(const std::vector<registry::ServiceSpec>& services)
   return {};
 }
 
+Result<> AgentCommand::start_services(const std::vector<registry::ServiceSpec>& services) {
+  const env::World world = run_.world().env();
+  if (files_ != nullptr) {
+    saver_ = std::make_unique<server::ServiceSaver>(world.executor, world.snapshot_worker, files_,
+                                                    [this] { return services_->state(); });
+  }
+  services_ = std::make_unique<registry::LocalServices>(
+      *agent_,
+      registry::Checks::Outside{
+          .clock = world.clock,
+          .executor = world.executor,
+          .network = world.network,
+          .run_command = [this](const registry::CommandCheck& check,
+                                registry::CheckDone done) { return programs_.run(check, std::move(done)); }},
+      [this] {
+        if (saver_ != nullptr) saver_->changed();
+      });
+  if (const auto used = services_->use_file(services); !used) {
+    return fail(used.error().kind, fmt::format("{}: {}", options_.services_file, used.error().message));
+  }
+  services_->restore(std::exchange(saved_, {}));
+  return {};
+}
+
+Result<> AgentCommand::start_http() {
+  const env::World world = run_.world().env();
+  auto http = http::Server::listen(
+      world.executor, world.network, options_.http,
+      [this](const http::Request& request) { return api_->answer(request); }, server::RegistryApi::kLimits);
+  if (!http) return fail(http.error().kind, fmt::format("--http: {}", http.error().message));
+  http_ = *std::move(http);
+  // A local client that connects to one of this machine's addresses has that address as its source.
+  std::vector<std::string> writers = options_.http_writers;
+  writers.push_back(http_->address().host);
+  writers.push_back(options_.agent.listen.host);
+  api_ = std::make_unique<server::RegistryApi>(server::RegistryApi::Parts{.agent = *agent_,
+                                                                          .clock = world.clock,
+                                                                          .local = services_.get(),
+                                                                          .saver = saver_.get(),
+                                                                          .writers = std::move(writers)});
+  return {};
+}
+
 Result<> AgentCommand::remember_who_it_is() {
   if (options_.state_directory.empty()) return {};
   auto files = os::Files::open_directory(options_.state_directory);
@@ -101,15 +131,20 @@ Result<> AgentCommand::remember_who_it_is() {
     return fail(memory.error().kind, fmt::format("{}: {}", options_.state_directory, memory.error().message));
   }
   memory_ = *std::move(memory);
+  auto saved = server::read_saved_services(*files_);
+  if (!saved) return fail(saved.error().kind, fmt::format("{}: {}", options_.state_directory, saved.error().message));
+  saved_ = *std::move(saved);
   while (memory_.id == gossip::MemberId()) memory_.id = gossip::MemberId(run_.world().env().entropy.u64());
   options_.agent.id = memory_.id;
   return {};
 }
 
 void AgentCommand::keep_memory() {
-  run_.executor().schedule(kKeepMemoryEvery, [this] { keep_memory(); });
+  // The first contact is saved at once, so that after a restart the agent knows that it is not the only member.
+  const bool knows_nobody = memory_.others.empty() && agent_->alone();
+  run_.executor().schedule(knows_nobody ? kKeepFirstContactEvery : kKeepMemoryEvery, [this] { keep_memory(); });
   registry::Memory memory{.id = agent_->id(), .others = agent_->addresses(kRememberedMax)};
-  if (memory.others.empty()) memory.others = memory_.others;  // those of before may come back
+  if (memory.others.empty() && !agent_->is_last_member()) memory.others = memory_.others;  // They may come back.
   if (std::exchange(is_kept_, true) && memory == memory_) return;
   memory_ = memory;
   run_.world().env().snapshot_worker.submit(
@@ -122,27 +157,19 @@ void AgentCommand::keep_memory() {
       [] {});
 }
 
-void AgentCommand::on_service(const std::string& key, const registry::Service* service) {
-  if (service == nullptr) return agent_->withdraw(key);
-  log::info("registry", service->passing ? "a service passes its health checks" : "a service fails its health checks",
-            {{"service", key}, {"reason", service->reason}});
-  if (!agent_->announce(*service)) {
-    log::error("registry", "cannot register a service: the limit on services per agent is reached", {{"service", key}});
-  }
-}
-
 // What is wrong changes nothing.
 void AgentCommand::reload() {
   auto keys = server::load_keys(options_.keys_file);
   auto services = server::load_services(options_.services_file);
-  if (!keys || !services) {
+  const Result<> used = !keys ? std::unexpected(keys.error())
+                              : services.and_then([this](const auto& specs) { return services_->use_file(specs); });
+  if (!used) {
     return log::error("registry", "reload failed; keeping the previous gossip keys and service definitions",
-                      {{"reason", keys ? services.error().message : keys.error().message}});
+                      {{"reason", used.error().message}});
   }
   log::info("registry", "reloaded the gossip keys and the service definitions",
             {{"keys", keys->size()}, {"services", services->size()}});
   agent_->use_keys(*std::move(keys));
-  checks_->use(*services);
 }
 
 }  // namespace conclave::cli

@@ -9,9 +9,10 @@
 #include "os/files/files.h"
 #include "process/process.h"
 #include "registry/agent.h"
-#include "registry/checks.h"
+#include "registry/local_services.h"
 #include "registry/memory.h"
-#include "server/registry/answers.h"
+#include "server/registry/api.h"
+#include "server/registry/service_saver.h"
 #include "services/agent/meeting.h"
 #include "services/agent/program_run.h"
 #include "wire/http/server.h"
@@ -24,6 +25,7 @@ inline constexpr int kAgentCannotStart = 1;
 struct AgentCommandOptions {
   registry::AgentOptions agent;
   env::Address http;
+  std::vector<std::string> http_writers;
   std::string keys_file;        // empty: nothing is sealed
   std::string services_file;    // empty: there are none
   std::string state_directory;  // empty: it is a new member each time
@@ -39,16 +41,20 @@ class AgentCommand {
   Result<> start(const std::vector<registry::ServiceSpec>& services);
   Result<> remember_who_it_is();
   void keep_memory();
-  void on_service(const std::string& key, const registry::Service* service);
+  Result<> start_services(const std::vector<registry::ServiceSpec>& services);
+  Result<> start_http();
   void reload();
 
   CellRun& run_;
   AgentCommandOptions options_;
   std::shared_ptr<os::Files> files_;  // shared with what the worker still writes
   registry::Memory memory_;
+  registry::LocalState saved_;  // until it is restored
   std::unique_ptr<registry::Agent> agent_;
   ProgramRuns programs_;
-  std::unique_ptr<registry::Checks> checks_;
+  std::unique_ptr<server::ServiceSaver> saver_;  // null without a state directory
+  std::unique_ptr<registry::LocalServices> services_;
+  std::unique_ptr<server::RegistryApi> api_;
   std::unique_ptr<http::Server> http_;
   std::unique_ptr<Meeting> meeting_;
   bool is_kept_ = false;  // memory_, on disk

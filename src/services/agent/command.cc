@@ -32,6 +32,7 @@ struct AgentArguments {
   std::string listen = kLocalAgent;
   std::string advertise;
   std::string http = kLocalAgent;
+  std::vector<std::string> http_writers;
   std::vector<std::string> join;
   std::vector<std::string> tags;
   std::string keys;
@@ -67,6 +68,14 @@ Result<AgentCommandOptions> agent_options(const AgentArguments& arguments) {
   auto http = one_address("--http", arguments.http, server::kAgentPort);
   if (!http) return std::unexpected(http.error());
   options.http = *std::move(http);
+  for (const std::string& text : arguments.http_writers) {
+    options.http_writers.append_range(settings::parse_list(text));
+  }
+  for (const std::string& network : options.http_writers) {
+    if (auto good = server::check_writers(network); !good) {
+      return misused(fmt::format("--http-writers: {}", good.error().message));
+    }
+  }
   for (const std::string& text : arguments.join) {
     auto addresses = parse_servers(text, server::kGossipPort);
     if (!addresses) return misused(fmt::format("--join: {}", addresses.error().message));
@@ -88,6 +97,7 @@ Result<AgentCommandOptions> agent_options(const AgentArguments& arguments) {
   options.services_file = arguments.services;
   options.state_directory = arguments.state;
   options.cell_file = arguments.meet;
+  agent.meets = !arguments.meet.empty();
   if (const auto file = chubby::parse_name(arguments.meet); !arguments.meet.empty() && !file) {
     return misused(fmt::format("--meet: {}", file.error().message));
   }
@@ -191,7 +201,7 @@ void declare_agent(CommandLine* command) {
       ->value_name("FILE");
   command
       ->add_option("--state", arguments->state,
-                   "directory that stores the agent's member ID (default: a new ID at each start)")
+                   "directory that stores the agent's member ID, registered services and maintenance (default: none)")
       ->value_name("DIR");
   command->add_option("--tag", arguments->tags, "metadata tag for this machine; may be repeated")
       ->value_name("KEY=VALUE")
@@ -200,6 +210,11 @@ void declare_agent(CommandLine* command) {
       ->add_option("--http", arguments->http,
                    fmt::format("HTTP address for queries (default {}:{})", kLocalAgent, server::kAgentPort))
       ->value_name("ADDRESS[:PORT]");
+  command
+      ->add_option("--http-writers", arguments->http_writers,
+                   "other addresses or networks that may register services over HTTP (default: only this machine)")
+      ->value_name("ADDRESS[/BITS],...")
+      ->several_values();
   add_process_options(command, &arguments->process);
   auto* cell = add_connection_arguments(command);
   command->footer =
