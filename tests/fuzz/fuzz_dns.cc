@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <variant>
 
-#include "frontend/dns/message.h"
+#include "frontend/dns/answer_writer.h"
 #include "frontend/dns/record_text.h"
 #include "frontend/dns/testing/dns.h"
 #include "frontend/dns/zone.h"
@@ -50,7 +50,8 @@ void check_text(BytesView text) {
   }
   const Written written = write_answer(query, out, 65'535);
   const TestAnswer answer(written.message);
-  require(answer.answers.size() == (written.truncated ? 0 : records.records.size()), "every record is answered");
+  require(answer.answers.size() == written.records, "the records are counted");
+  require(written.truncated == (written.records < records.records.size()), "every record is answered, or TC is set");
 }
 
 }  // namespace

@@ -84,6 +84,7 @@ def records(c, server):
         server.expect(f"{transport} example.org A", "REFUSED", [])
         server.expect(f"{transport} web.{ZONE} ANY", "NOERROR", [f'web.{ZONE}. 0 IN HINFO "RFC8482" ""'])
         server.expect(f"{transport} {ZONE} NS", "NOERROR", [f"{ZONE}. 0 IN NS ns.{ZONE}."])
+        server.expect(f"{transport} ns.{ZONE} A", "NOERROR", [f"ns.{ZONE}. 0 IN A {HOST}"])
         server.expect(f"{transport} {ZONE} SOA", "NOERROR",
                       [f"{ZONE}. 0 IN SOA ns.{ZONE}. hostmaster.{ZONE}. 1 3600 600 86400 0"])
     server.expect(f"{ZONE} ixfr=1", "REFUSED", [])
@@ -95,7 +96,9 @@ def large(c, server):
     addresses = [f"10.1.{i // 256}.{i % 256}" for i in range(300)]
     c.good("put", "-p", "/dns/large", "".join(f"A {a}\n" for a in addresses))
     expected = [f"large.{ZONE}. 0 IN A {a}" for a in addresses]
-    server.expect(f"+ignore +bufsize=4096 large.{ZONE} A", "NOERROR", [])
+    for option, count in (("+noedns", 29), ("+bufsize=4096", 253), ("+bufsize=8192", 300)):
+        status, some = server.dig("+ignore", option, f"large.{ZONE}", "A")
+        expect(status == "NOERROR" and len(set(some) & set(expected)) == count, f"{option}: {status}, {len(some)}")
     server.expect(f"large.{ZONE} A", "NOERROR", expected)  # dig comes again by TCP
 
 

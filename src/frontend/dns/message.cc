@@ -1,29 +1,19 @@
 #include "frontend/dns/message.h"
 
-#include <algorithm>
 #include <fmt/format.h>
 #include <ldns/ldns.h>
 #include <memory>
 
-#include "base/assert.h"
-
 namespace conclave::frontend::dns {
 namespace {
 
-constexpr size_t kHeaderBytes = 12;
-constexpr size_t kMessageBytesMax = 65'535;
 // A query needs no more than these. Each bounds the work that a hostile one makes in ldns, whose names may point at
 // each other.
 constexpr size_t kQueryBytesMax = 4'096;
 constexpr uint16_t kAdditionalMax = 4;
-constexpr uint16_t kOurUdpSize = 1'200;  // env::DatagramSocket::kBytesMax
-constexpr uint16_t kTypeOpt = 41;
 
 struct FreePacket {
   void operator()(ldns_pkt* packet) const { ldns_pkt_free(packet); }
-};
-struct FreeBuffer {
-  void operator()(ldns_buffer* buffer) const { ldns_buffer_free(buffer); }
 };
 struct FreeRdf {
   void operator()(ldns_rdf* rdf) const { ldns_rdf_deep_free(rdf); }
@@ -36,81 +26,6 @@ uint16_t u16_at(BytesView bytes, size_t at) {
 
 const uint8_t* raw(BytesView bytes) {
   return reinterpret_cast<const uint8_t*>(bytes.data());
-}
-
-ldns_rr* new_record(const Name& owner, Type type, uint16_t klass) {
-  ldns_rr* const rr = ldns_rr_new();
-  CONCLAVE_ASSERT(rr != nullptr);  // there is memory
-  ldns_rr_set_owner(rr, ldns_dname_new_frm_data(static_cast<uint16_t>(owner.wire().size()), owner.wire().data()));
-  ldns_rr_set_type(rr, static_cast<ldns_rr_type>(type));
-  ldns_rr_set_class(rr, static_cast<ldns_rr_class>(klass));
-  return rr;
-}
-
-void push(ldns_pkt* packet, ldns_pkt_section section, const RrSet& set) {
-  Bytes measured;
-  for (const Rdata& rdata : set.rdata) {
-    ldns_rr* const rr = new_record(set.owner, set.type, kClassIn);
-    ldns_rr_set_ttl(rr, set.ttl);
-    measured.clear();
-    append_u16(static_cast<uint16_t>(rdata.size()), &measured);
-    measured += rdata;
-    size_t at = 0;
-    const ldns_status status = ldns_wire2rdf(rr, raw(measured), measured.size(), &at);
-    CONCLAVE_ASSERT(status == LDNS_STATUS_OK);  // it is of our own making
-    ldns_pkt_push_rr(packet, section, rr);
-  }
-}
-
-// The least length of a message with all but the additional records: names may become two bytes each.
-size_t bytes_min(const Answer& answer) {
-  size_t bytes = kHeaderBytes;
-  for (const auto* section : {&answer.answers, &answer.authority}) {
-    for (const RrSet& set : *section) {
-      for (const Rdata& rdata : set.rdata) bytes += 12 + (set.type == Type::soa ? 24 : rdata.size());
-    }
-  }
-  return bytes;
-}
-
-size_t bytes_max(const RrSet& set) {
-  size_t bytes = 0;
-  for (const Rdata& rdata : set.rdata) bytes += set.owner.wire().size() + 10 + rdata.size();
-  return bytes;
-}
-
-Bytes write(const Query& query, const Answer& answer, size_t additional, bool cut) {
-  const Packet packet(ldns_pkt_new());
-  CONCLAVE_ASSERT(packet != nullptr);  // there is memory
-  ldns_pkt_set_id(packet.get(), query.id);
-  ldns_pkt_set_qr(packet.get(), true);
-  ldns_pkt_set_opcode(packet.get(), static_cast<ldns_pkt_opcode>(query.opcode));
-  ldns_pkt_set_rd(packet.get(), query.recursion_desired);
-  ldns_pkt_set_cd(packet.get(), query.checking_disabled);
-  ldns_pkt_set_aa(packet.get(), answer.authoritative);
-  ldns_pkt_set_tc(packet.get(), cut || answer.truncated);
-  const auto rcode = static_cast<uint16_t>(answer.rcode);
-  ldns_pkt_set_rcode(packet.get(), rcode & 0xF);
-  if (query.udp_size) {
-    ldns_pkt_set_edns_udp_size(packet.get(), kOurUdpSize);
-    ldns_pkt_set_edns_extended_rcode(packet.get(), static_cast<uint8_t>(rcode >> 4));
-    if (query.dnssec_ok) ldns_pkt_set_edns_do(packet.get(), true);
-  }
-  if (query.question) {
-    ldns_rr* const question = new_record(query.question->name, query.question->type, query.question->klass);
-    ldns_rr_set_question(question, true);
-    ldns_pkt_push_rr(packet.get(), LDNS_SECTION_QUESTION, question);
-  }
-  if (!cut) {
-    for (const RrSet& set : answer.answers) push(packet.get(), LDNS_SECTION_ANSWER, set);
-    for (const RrSet& set : answer.authority) push(packet.get(), LDNS_SECTION_AUTHORITY, set);
-    for (size_t i = 0; i < additional; ++i) push(packet.get(), LDNS_SECTION_ADDITIONAL, answer.additional[i]);
-  }
-  const std::unique_ptr<ldns_buffer, FreeBuffer> buffer(ldns_buffer_new(kOurUdpSize));
-  CONCLAVE_ASSERT(buffer != nullptr);  // there is memory
-  const ldns_status status = ldns_pkt2buffer_wire(buffer.get(), packet.get());
-  CONCLAVE_ASSERT(status == LDNS_STATUS_OK);
-  return Bytes(reinterpret_cast<const char*>(ldns_buffer_begin(buffer.get())), ldns_buffer_position(buffer.get()));
 }
 
 }  // namespace
@@ -131,10 +46,17 @@ std::string to_string(Type type) {
       return "AAAA";
     case Type::srv:
       return "SRV";
+    case Type::opt:
+      break;
     case Type::any:
       return "ANY";
   }
   return fmt::format("TYPE{}", static_cast<uint16_t>(type));
+}
+
+BytesView target_of(Type type, const Rdata& rdata) {
+  if (type == Type::srv) return BytesView(rdata).substr(kSrvNumbersBytes);
+  return type == Type::ns ? BytesView(rdata) : BytesView();
 }
 
 void append_u16(uint16_t value, Bytes* out) {
@@ -175,7 +97,7 @@ std::variant<Query, Refused, Dropped> read_query(BytesView message) {
   if (options > 1) return refuse(Rcode::format_error);  // RFC 6891 6.1.1
   const size_t end = kHeaderBytes + name->wire().size();
   const uint16_t type = u16_at(message, end);
-  if (type == kTypeOpt || type == 0) return refuse(Rcode::format_error);
+  if (static_cast<Type>(type) == Type::opt || type == 0) return refuse(Rcode::format_error);
   if (authorities != 0 && type != LDNS_RR_TYPE_IXFR) return refuse(Rcode::format_error);  // RFC 1995 sends an SOA.
   query.question =
       Question{.name = std::move(*name), .type = static_cast<Type>(type), .klass = u16_at(message, end + 2)};
@@ -184,23 +106,6 @@ std::variant<Query, Refused, Dropped> read_query(BytesView message) {
   query.dnssec_ok = ldns_pkt_edns_do(read);
   if (ldns_pkt_edns_version(read) != 0) return refuse(Rcode::bad_version);
   return query;
-}
-
-Written write_answer(const Query& query, const Answer& answer, size_t limit) {
-  limit = std::min(limit, kMessageBytesMax);
-  const auto cut = [&] { return Written{.message = write(query, answer, 0, true), .truncated = true}; };
-  if (bytes_min(answer) > limit) return cut();
-  Bytes message = write(query, answer, 0, false);
-  if (message.size() > limit) return cut();
-  size_t room = limit - message.size();
-  size_t fitting = 0;
-  for (; fitting < answer.additional.size(); ++fitting) {
-    const size_t bytes = bytes_max(answer.additional[fitting]);
-    if (bytes > room) break;
-    room -= bytes;
-  }
-  if (fitting > 0) message = write(query, answer, fitting, false);
-  return {.message = std::move(message)};
 }
 
 namespace {

@@ -1,5 +1,5 @@
-// DNS queries and answers, and their encoding (RFC 1035, RFC 6891). Pure. Only message.cc uses ldns, the library that
-// does the work; this header does not expose it.
+// DNS queries and answers (RFC 1035, RFC 6891), and the decoding of queries. Pure. Only message.cc uses ldns, the
+// library that parses them; this header does not expose it.
 #pragma once
 
 #include <cstdint>
@@ -16,11 +16,14 @@
 namespace conclave::frontend::dns {
 
 // Types of records, as far as they are treated one by one here.
-enum class Type : uint16_t { a = 1, ns = 2, soa = 6, hinfo = 13, txt = 16, aaaa = 28, srv = 33, any = 255 };
+enum class Type : uint16_t { a = 1, ns = 2, soa = 6, hinfo = 13, txt = 16, aaaa = 28, srv = 33, opt = 41, any = 255 };
 // "A", "SRV"; "TYPE65" for one that has no name here.
 std::string to_string(Type type);
 
 inline constexpr uint16_t kClassIn = 1;
+inline constexpr size_t kHeaderBytes = 12;
+inline constexpr size_t kMessageBytesMax = 65'535;
+inline constexpr size_t kSrvNumbersBytes = 6;  // priority, weight and port
 
 enum class Rcode : uint16_t {
   no_error = 0,
@@ -34,6 +37,8 @@ enum class Rcode : uint16_t {
 
 // Contents of a record as on the wire, without its length and without compression.
 using Rdata = Bytes;
+// Returns the name at which an SRV or NS record points, in wire format. It is empty for other types.
+BytesView target_of(Type type, const Rdata& rdata);
 
 // All records of one name and type: they have one TTL (RFC 2181 5.2).
 struct RrSet {
@@ -64,7 +69,6 @@ struct Query {
 struct Answer {
   Rcode rcode = Rcode::no_error;
   bool authoritative = false;
-  bool truncated = false;
   std::vector<RrSet> answers;
   std::vector<RrSet> authority;
   std::vector<RrSet> additional;
@@ -80,14 +84,6 @@ struct Refused {
 
 // Whatever the bytes are: a query with one question, one that is answered by its rcode alone, or nothing.
 std::variant<Query, Refused, Dropped> read_query(BytesView message);
-
-// At most `limit` bytes, at least 512. Additional records are left out as far as they do not fit; if the rest does not
-// fit the message is cut down to the question and says so (TC; RFC 2181 9).
-struct Written {
-  Bytes message;
-  bool truncated = false;
-};
-Written write_answer(const Query& query, const Answer& answer, size_t limit);
 
 // "10.0.0.1", "fd00::1". Nothing: not an address.
 std::optional<Rdata> parse_ipv4(const std::string& text);

@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "base/random.h"
+#include "frontend/dns/answer_writer.h"
 #include "frontend/dns/testing/dns.h"
 
 namespace conclave::frontend::dns {
@@ -102,7 +103,7 @@ TEST(DnsMessage, CH_96_WhatDoesNotFitIsCutAndSaysSo) {
     const TestAnswer answer(written.message);
     EXPECT_EQ(written.truncated, 29 + 16 * count > 512) << count;
     EXPECT_EQ(answer.truncated(), written.truncated);
-    EXPECT_EQ(answer.answers.size(), written.truncated ? 0 : count);
+    EXPECT_EQ(answer.answers.size(), std::min<size_t>(count, 30));
     EXPECT_LE(answer.size(), 512u);
   }
 }
@@ -116,9 +117,52 @@ TEST(DnsMessage, CH_96_AdditionalRecordsAreLeftOutInstead) {
   const TestAnswer answer(written.message);
   EXPECT_FALSE(written.truncated);
   EXPECT_FALSE(answer.truncated());
-  EXPECT_THAT(answer.additional,
-              ElementsAre("n0.example. 5 A 0a000000", "n1.example. 5 A 0a000000", "n2.example. 5 A 0a000000"));
+  EXPECT_THAT(answer.additional, ElementsAre("n0.example. 5 A 0a000000", "n1.example. 5 A 0a000000",
+                                             "n2.example. 5 A 0a000000", "n3.example. 5 A 0a000000"));
   EXPECT_LE(answer.size(), 512u);
+}
+
+TEST(DnsMessage, ASubsetKeepsTheAddressesOfItsTargetsAtEverySize) {
+  const Query query = good({.name = "web.example", .type = Type::srv, .udp_size = 512});
+  Answer out;
+  out.answers = {{.owner = Name::parse("web.example").value(), .type = Type::srv}};
+  for (int i = 1'000; i < 4'000; ++i) {
+    out.additional.push_back(addresses(fmt::format("n{}.example", i), 1));
+    out.answers[0].rdata.push_back(Bytes(6, '\0') + out.additional.back().owner.wire());
+  }
+  for (size_t limit = 100; limit <= kMessageBytesMax; limit += limit < 600 ? 1 : 1'801) {
+    const TestAnswer answer(write_answer(query, out, limit).message);
+    ASSERT_TRUE(answer.truncated());
+    ASSERT_LE(answer.size(), limit);
+    // Beyond the reach of compression pointers, the room for addresses is only an upper bound.
+    if (limit < 16'000) {
+      ASSERT_EQ(answer.answers.size(), (limit - 40) / (33 + 16)) << limit;
+    }
+    ASSERT_GT(answer.size() + 49, limit * 9 / 10);
+    ASSERT_EQ(answer.additional.size(), answer.answers.size() + 1) << limit;
+    for (size_t i = 0; i < answer.answers.size(); ++i) {
+      ASSERT_EQ(answer.answers[i], fmt::format("web.example. 0 SRV 0 0 0 n{}.example.", 1'000 + i));
+      ASSERT_EQ(answer.additional[i], fmt::format("n{}.example. 5 A 0a000000", 1'000 + i));
+    }
+  }
+}
+
+TEST(DnsMessage, ATargetWithTooManyAddressesIsKeptWithoutThem) {
+  Answer out;
+  out.additional = {addresses("big.example", 100)};
+  out.answers = {{.owner = Name::parse("web.example").value(), .type = Type::srv}};
+  out.answers[0].rdata.assign(50, Bytes(6, '\0') + out.additional[0].owner.wire());
+  const TestAnswer answer(write_answer(good({.name = "web.example", .type = Type::srv}), out, 512).message);
+  EXPECT_FALSE(answer.answers.empty());
+  EXPECT_TRUE(answer.additional.empty());
+}
+
+TEST(DnsMessage, AnEmptySubsetIsAlwaysMarked) {
+  Answer out;
+  out.answers = {addresses("web.example", 2)};
+  const Query query = good({.name = "web.example"});
+  EXPECT_FALSE(TestAnswer(write_answer(query, out, 45, Subset::unmarked).message).truncated());
+  EXPECT_TRUE(TestAnswer(write_answer(query, out, 44, Subset::unmarked).message).truncated());
 }
 
 TEST(DnsMessage, CH_96_Addresses) {

@@ -3,9 +3,11 @@
 #include <algorithm>
 #include <fmt/format.h>
 #include <map>
+#include <set>
 #include <utility>
 
 #include "base/log.h"
+#include "frontend/dns/answer_writer.h"
 
 namespace conclave::frontend::dns {
 namespace {
@@ -14,7 +16,7 @@ using conclave::chubby::CallError;
 using conclave::chubby::Outcome;
 
 constexpr Duration kTellingPause = Duration::seconds(10);
-constexpr size_t kTargetsMax = 16;  // whose addresses are added to one answer
+constexpr size_t kTargetLookUpsMax = 10'000;  // in flight; further answers go without addresses
 // There are no secondary servers that would heed these: serial, refresh, retry and expire.
 constexpr uint32_t kSoaNumbers[] = {1, 3'600, 600, 86'400};
 constexpr uint16_t kTransferFirst = 251, kTransferLast = 254;  // IXFR, AXFR, MAILB, MAILA
@@ -41,15 +43,16 @@ RrSet set_of(const Name& owner, Type type, const NodeRecords& node) {
   return set;
 }
 
-// Where SRV and NS point. REQUIRES: the record is well-formed, as ours are.
-Name target_of(Type type, const Rdata& rdata) {
-  return *Name::read(rdata, type == Type::srv ? 6 : 0);
+bool has_address(const NodeRecords& node) {
+  const auto is_address = [](const FileRecord& record) { return record.type == Type::a || record.type == Type::aaaa; };
+  return std::ranges::any_of(node.parts,
+                             [&](const Records& part) { return part && std::ranges::any_of(*part, is_address); });
 }
 
 }  // namespace
 
 Result<std::unique_ptr<Responder>> Responder::create(const Outside& outside, const ResponderOptions& options) {
-  std::unique_ptr<Responder> responder(new Responder(outside.clock));
+  std::unique_ptr<Responder> responder(new Responder(outside.clock, options));
   TreeLimits limits = options.limits;
   const size_t trees = std::max<size_t>(1, options.zones.size());
   limits.nodes_max = std::max<size_t>(1, limits.nodes_max / trees);
@@ -100,7 +103,7 @@ Responder::Served* Responder::zone_of(const Name& name) {
   return found;
 }
 
-void Responder::respond(const Question& question, Done done) {
+void Responder::respond(const Question& question, size_t bytes_max, Done done) {
   Served* const zone = zone_of(question.name);
   if (zone == nullptr || question.klass != kClassIn || is_transfer(question.type)) {
     return done(Answer{.rcode = Rcode::refused});
@@ -111,22 +114,51 @@ void Responder::respond(const Question& question, Done done) {
     set.owner = question.name;
     Answer answer{.authoritative = true};
     answer.answers.push_back(std::move(set));
-    return add_addresses(std::move(answer), std::move(done));
+    return add_addresses(std::move(answer), bytes_max, std::move(done));
   }
-  zone->source->look_up(question.name,
-                        [this, zone, question, at_apex, done = std::move(done)](Outcome<NodeRecords> node) mutable {
-                          if (!node) {
-                            tell_failure(question.name, node.error());
-                            return done(Answer{.rcode = Rcode::server_failure});
-                          }
-                          if (at_apex) node->exists = true;
-                          Answer answer = answer_from(*zone, question, *node);
-                          if (question.type != Type::srv) return done(std::move(answer));
-                          add_addresses(std::move(answer), std::move(done));
-                        });
+  look_up(*zone, question.name,
+          [this, zone, question, at_apex, bytes_max, done = std::move(done)](Outcome<NodeRecords> node) mutable {
+            if (!node) {
+              tell_failure(question.name, node.error());
+              return done(Answer{.rcode = Rcode::server_failure});
+            }
+            if (at_apex) node->exists = true;
+            add_addresses(answer_from(*zone, question, *node), bytes_max, std::move(done));
+          });
 }
 
-Answer Responder::answer_from(const Served& zone, const Question& question, const NodeRecords& node) const {
+void Responder::look_up(const Served& zone, const Name& name, ZoneSource::Done done) {
+  zone.source->look_up(name, [this, &zone, name, done = std::move(done)](Outcome<NodeRecords> node) mutable {
+    if (node) add_name_server(zone, name, &*node);
+    done(std::move(node));
+  });
+}
+
+void Responder::add_name_server(const Served& zone, const Name& name, NodeRecords* node) const {
+  for (const Rdata& rdata : zone.ns.rdata) {
+    const Name server = Name::read(rdata, 0).value();
+    if (!server.is_at_or_below(name)) continue;
+    node->exists = true;
+    if (server != name || has_address(*node)) continue;
+    std::vector<FileRecord> records;
+    for (const std::string& host : own_hosts_()) {
+      if (auto ipv4 = parse_ipv4(host)) records.push_back({.type = Type::a, .ttl = zone.ns.ttl, .rdata = *ipv4});
+      if (auto ipv6 = parse_ipv6(host)) records.push_back({.type = Type::aaaa, .ttl = zone.ns.ttl, .rdata = *ipv6});
+    }
+    node->parts.push_back(std::make_shared<const std::vector<FileRecord>>(std::move(records)));
+  }
+}
+
+// Most clients use the first record, and an answer that is too large keeps the first ones. SRV records are ordered by
+// priority, so that it keeps those that clients must prefer.
+void Responder::shuffle(RrSet* set) {
+  std::vector<Rdata>& records = set->rdata;
+  for (size_t left = records.size(); left > 1; --left) std::swap(records[left - 1], records[random_.below(left)]);
+  if (set->type != Type::srv) return;
+  std::ranges::stable_sort(records, {}, [](const Rdata& rdata) { return BytesView(rdata).substr(0, 2); });
+}
+
+Answer Responder::answer_from(const Served& zone, const Question& question, const NodeRecords& node) {
   Answer answer{.authoritative = true};
   if (!node.exists) answer.rcode = Rcode::no_such_name;
   if (node.exists && question.type == Type::any) {  // RFC 8482 4.2
@@ -138,6 +170,7 @@ Answer Responder::answer_from(const Served& zone, const Question& question, cons
   if (set.rdata.empty()) {
     answer.authority.push_back(zone.soa);
   } else {
+    shuffle(&set);
     answer.answers.push_back(std::move(set));
   }
   return answer;
@@ -157,32 +190,48 @@ struct Responder::Adding {
   }
 };
 
-void Responder::add_addresses(Answer answer, Done done) {
+std::vector<Name> Responder::targets_of(const Answer& answer, size_t bytes_max) {
   std::vector<Name> targets;
+  std::set<Bytes> seen;
+  size_t bytes = 0;
   for (const RrSet& set : answer.answers) {
     if (set.type != Type::srv && set.type != Type::ns) continue;
     for (const Rdata& rdata : set.rdata) {
-      Name target = target_of(set.type, rdata);
-      if (targets.size() == kTargetsMax) break;
-      if (zone_of(target) != nullptr && std::ranges::find(targets, target) == targets.end())
-        targets.push_back(std::move(target));
+      bytes += record_bytes(rdata);
+      if (bytes > bytes_max || target_look_ups_ + targets.size() >= kTargetLookUpsMax) return targets;
+      Name target = Name::read(target_of(set.type, rdata), 0).value();
+      if (zone_of(target) != nullptr && seen.insert(target.lower().wire()).second) targets.push_back(std::move(target));
     }
   }
+  return targets;
+}
+
+void Responder::add_addresses(Answer answer, size_t bytes_max, Done done) {
+  const std::vector<Name> targets = targets_of(answer, bytes_max);
   if (targets.empty()) return done(std::move(answer));
   const auto adding = std::make_shared<Adding>();
   adding->answer = std::move(answer);
   adding->found.resize(targets.size());
   adding->missing += targets.size();
   adding->done = std::move(done);
-  for (size_t i = 0; i < targets.size(); ++i) {
-    const Name& target = targets[i];
-    zone_of(target)->source->look_up(target, [adding, i, target](const Outcome<NodeRecords>& node) {
+  target_look_ups_ += targets.size();
+  const auto look_up_target = [&](const Served& zone, size_t i) {
+    look_up(zone, targets[i], [this, adding, i, target = targets[i]](const Outcome<NodeRecords>& node) {
+      --target_look_ups_;
       // That it cannot be looked up is no failure of the answer.
       for (const Type type : {Type::a, Type::aaaa}) {
         RrSet set = node ? set_of(target, type, *node) : RrSet();
+        shuffle(&set);
         if (!set.rdata.empty()) adding->found[i].push_back(std::move(set));
       }
       adding->got_one();
+    });
+  };
+  for (const Served& zone : zones_) {
+    zone.source->batch([&] {
+      for (size_t i = 0; i < targets.size(); ++i) {
+        if (zone_of(targets[i]) == &zone) look_up_target(zone, i);
+      }
     });
   }
   adding->got_one();

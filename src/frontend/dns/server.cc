@@ -11,13 +11,6 @@ namespace {
 
 using conclave::chubby::SessionEvent;
 
-constexpr size_t kTcpBytesMax = 65'535;
-constexpr size_t kPlainUdpBytesMax = 512;  // RFC 1035 4.2.1
-
-size_t datagram_limit(const Query& query) {
-  return std::clamp<size_t>(query.udp_size.value_or(0), kPlainUdpBytesMax, env::DatagramSocket::kBytesMax);
-}
-
 }  // namespace
 
 Result<std::unique_ptr<Server>> Server::start(const Outside& outside, ServerOptions options) {
@@ -44,8 +37,11 @@ Result<> Server::listen(const env::Address& address) {
       outside_.network.listen(address, [this](std::unique_ptr<env::Stream> stream) { accept(std::move(stream)); });
   if (!listener) return std::unexpected(std::move(listener.error()));
   const env::Address same{.host = address.host, .port = (*listener)->local().port};
-  auto datagrams = outside_.network.open_datagrams(
-      same, [this, index](const env::Address& from, BytesView message) { on_datagram(index, from, message); });
+  const auto receive = [this, index](const env::Address& from, BytesView message) {
+    on_datagram(index, from, message);
+  };
+  auto datagrams =
+      options_.open_udp ? options_.open_udp(same, receive) : outside_.network.open_datagrams(same, receive);
   if (!datagrams) return std::unexpected(std::move(datagrams.error()));
   endpoints_.push_back({.datagrams = *std::move(datagrams), .listener = *std::move(listener)});
   return {};
@@ -62,15 +58,16 @@ std::vector<env::Address> Server::addresses() const {
 void Server::on_datagram(size_t endpoint, const env::Address& from, BytesView message) {
   if (stopped_) return;
   ++figures_.udp_queries;
-  take(message, true, [this, endpoint, from](Bytes answer) {
+  const auto reply = [this, endpoint, from](const Bytes& answer) {
     const auto sent = endpoints_[endpoint].datagrams->send(from, answer);
     if (!sent) log::debug("dns", "cannot send a response", {{"to", to_string(from)}, {"reason", sent.error().message}});
-  });
+  };
+  take(message, {.udp = UdpBudget::source_of(from.host, message.size()), .reply = reply});
 }
 
 void Server::accept(std::unique_ptr<env::Stream> stream) {
   if (stopped_) return;
-  if (connections_.size() >= options_.connections_max) {
+  if (connections_.size() >= options_.connections_max && !close_idle_connection()) {
     ++figures_.connections_refused;
     return;
   }
@@ -80,45 +77,54 @@ void Server::accept(std::unique_ptr<env::Stream> stream) {
                                                          outside_.clock, outside_.executor, options_.connection_idle);
 }
 
-void Server::on_message(uint64_t connection, BytesView message) {
-  ++figures_.tcp_queries;
-  const bool taken = take(message, false, [this, connection](Bytes answer) {
-    const auto at = connections_.find(connection);
-    if (at != connections_.end()) at->second->answer(std::move(answer));
-  });
-  if (!taken) connections_.at(connection)->abandon();
+// Resolvers keep their connections after a truncated answer, and would lock others out (RFC 7766 6.2.3).
+bool Server::close_idle_connection() {
+  std::optional<std::pair<Instant, uint64_t>> oldest;
+  for (const auto& [number, connection] : connections_) {
+    const auto since = connection->idle_since();
+    if (since && (!oldest || *since < oldest->first)) oldest = {*since, number};
+  }
+  if (oldest) connections_.erase(oldest->second);
+  return oldest.has_value();
 }
 
-bool Server::take(BytesView message, bool datagram, Reply reply) {
+void Server::on_message(uint64_t connection, BytesView message) {
+  ++figures_.tcp_queries;
+  const auto reply = [this, connection](Bytes answer) {
+    const auto at = connections_.find(connection);
+    if (at != connections_.end()) at->second->answer(std::move(answer));
+  };
+  if (!take(message, {.udp = std::nullopt, .reply = reply})) connections_.at(connection)->abandon();
+}
+
+bool Server::take(BytesView message, Client client) {
   auto read = read_query(message);
   if (std::holds_alternative<Dropped>(read)) {
     ++figures_.dropped;
     return false;
   }
   if (const auto* refused = std::get_if<Refused>(&read)) {
-    send(refused->query, {.rcode = refused->rcode}, kPlainUdpBytesMax, reply);
+    send(refused->query, {.rcode = refused->rcode}, client);
     return true;
   }
-  auto& query = std::get<Query>(read);
-  const size_t limit = datagram ? datagram_limit(query) : kTcpBytesMax;
-  look_up(std::move(query), limit, std::move(reply));
+  look_up(std::get<Query>(std::move(read)), std::move(client));
   return true;
 }
 
-void Server::look_up(Query query, size_t limit, Reply reply) {
+void Server::look_up(Query query, Client client) {
   if (look_ups_ >= options_.queries_max) {
     ++figures_.overloaded;
-    return send(query, {.rcode = Rcode::server_failure}, limit, reply);
+    return send(query, {.rcode = Rcode::server_failure}, client);
   }
   ++look_ups_;
   const uint64_t number = ++last_query_;
   const Question question = *query.question;
+  const size_t limit = bytes_max(query, client);
   pending_.emplace(number, Pending{.query = std::move(query),
-                                   .limit = limit,
-                                   .reply = std::move(reply),
+                                   .client = std::move(client),
                                    .deadline = outside_.clock.now() + options_.patience});
   arm_timer();
-  responder_->respond(question, [this, number](Answer found) {
+  responder_->respond(question, limit, [this, number](Answer found) {
     --look_ups_;
     answer(number, std::move(found));
   });
@@ -130,21 +136,35 @@ void Server::answer(uint64_t number, Answer answer) {
   auto taken = pending_.extract(number);
   if (taken.empty()) return;  // it came too late
   Pending& pending = taken.mapped();
-  send(pending.query, answer, pending.limit, pending.reply,
-       outside_.clock.now() - (pending.deadline - options_.patience));
+  send(pending.query, answer, pending.client, outside_.clock.now() - (pending.deadline - options_.patience));
   finish_if_idle();
 }
 
-void Server::send(const Query& query, const Answer& answer, size_t limit, Reply& reply, Duration waited) {
-  Written written = write_answer(query, answer, limit);
-  if (written.truncated && limit == kTcpBytesMax) {
+size_t Server::bytes_max(const Query& query, const Client& client) {
+  if (!client.udp) return kMessageBytesMax;
+  return std::min(
+      {buffer_bytes(query), options_.datagram_bytes_max, budget_.allowance(*client.udp, outside_.clock.now())});
+}
+
+void Server::send(const Query& query, const Answer& answer, Client& client, Duration waited) {
+  const size_t limit = bytes_max(query, client);
+  // A client cannot do better than TCP, and nginx discards an answer over TCP that has the flag TC.
+  Written written = write_answer(query, answer, limit, client.udp ? subset_for(query) : Subset::unmarked);
+  Rcode rcode = answer.rcode;
+  if (client.udp) {
+    budget_.charge(*client.udp, written.message.size());
+    if (written.truncated) ++figures_.truncated;
+    if (written.truncated && limit < std::min(buffer_bytes(query), options_.datagram_bytes_max))
+      ++figures_.rate_limited;
+  } else if (written.truncated) {
     ++figures_.too_large;
-    count(query, Rcode::server_failure, waited);
-    return reply(write_answer(query, {.rcode = Rcode::server_failure}, limit).message);
+    if (written.records == 0) {
+      rcode = Rcode::server_failure;
+      written = write_answer(query, {.rcode = rcode}, limit);
+    }
   }
-  if (written.truncated) ++figures_.truncated;
-  count(query, answer.rcode, waited);
-  reply(std::move(written.message));
+  count(query, rcode, waited);
+  client.reply(std::move(written.message));
 }
 
 metrics::CallTable Server::new_call_table() {

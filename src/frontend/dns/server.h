@@ -9,6 +9,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -22,6 +23,7 @@
 #include "env/network.h"
 #include "frontend/dns/responder.h"
 #include "frontend/dns/tcp_connection.h"
+#include "frontend/dns/udp_policy.h"
 
 namespace conclave::frontend::dns {
 
@@ -32,6 +34,9 @@ struct ServerOptions {
   size_t queries_max = 1'000;
   size_t connections_max = 100;                      // of TCP
   Duration connection_idle = Duration::seconds(10);  // without a whole query; then it is closed (RFC 7766 6.2.3)
+  // Opens a UDP socket that can send `datagram_bytes_max`. The default is a socket of the network.
+  std::function<Result<std::unique_ptr<env::DatagramSocket>>(const env::Address&, env::Network::Receive)> open_udp;
+  size_t datagram_bytes_max = env::DatagramSocket::kBytesMax;
 };
 
 // Since the start.
@@ -43,11 +48,12 @@ struct ServerFigures {
   uint64_t answered = 0;   // NOERROR
   uint64_t no_such_name = 0;
   uint64_t refused = 0;  // and NOTIMP, BADVERS
-  uint64_t failed = 0;   // SERVFAIL for whatever reason, the next three included
+  uint64_t failed = 0;   // SERVFAIL for whatever reason, the next two included
   uint64_t timed_out = 0;
   uint64_t overloaded = 0;
-  uint64_t too_large = 0;  // more than a message can hold
-  uint64_t truncated = 0;  // of UDP
+  uint64_t too_large = 0;     // more than a message can hold
+  uint64_t truncated = 0;     // of UDP
+  uint64_t rate_limited = 0;  // truncated because of the UDP budget
   uint64_t connections = 0;
   uint64_t connections_refused = 0;
 };
@@ -74,10 +80,13 @@ class Server final : TcpHost {
 
  private:
   using Reply = std::move_only_function<void(Bytes)>;
+  struct Client {
+    std::optional<UdpBudget::Source> udp;  // none for TCP
+    Reply reply;
+  };
   struct Pending {
     Query query;
-    size_t limit = 0;  // bytes of the answer
-    Reply reply;
+    Client client;
     Instant deadline;
   };
   struct Endpoint {
@@ -90,15 +99,18 @@ class Server final : TcpHost {
   Result<> listen(const env::Address& address);
   void on_datagram(size_t endpoint, const env::Address& from, BytesView message);
   void accept(std::unique_ptr<env::Stream> stream);
+  // Closes the connection that has been idle longest. Returns false if none is idle.
+  bool close_idle_connection();
   // TcpHost
   void on_message(uint64_t connection, BytesView message) override;
   void on_closed(uint64_t connection) override { connections_.erase(connection); }
 
-  // `limit`: bytes of an answer. False: it is no query, and nothing is said.
-  bool take(BytesView message, bool datagram, Reply reply);
-  void look_up(Query query, size_t limit, Reply reply);
+  // False: it is no query, and nothing is said.
+  bool take(BytesView message, Client client);
+  void look_up(Query query, Client client);
   void answer(uint64_t number, Answer answer);
-  void send(const Query& query, const Answer& answer, size_t limit, Reply& reply, Duration waited = {});
+  size_t bytes_max(const Query& query, const Client& client);
+  void send(const Query& query, const Answer& answer, Client& client, Duration waited = {});
   void arm_timer();
   void on_timer();
   void on_session(conclave::chubby::SessionEvent event);
@@ -110,6 +122,7 @@ class Server final : TcpHost {
   ServerFigures figures_;
   metrics::CallTable calls_ = new_call_table();
   std::unique_ptr<Responder> responder_;
+  UdpBudget budget_;
   std::vector<Endpoint> endpoints_;
   std::map<uint64_t, std::unique_ptr<TcpConnection>> connections_;
   uint64_t last_connection_ = 0;

@@ -1,5 +1,8 @@
 #include "frontend/dns/server.h"
 
+#include <map>
+#include <set>
+
 #include "client/chubby/fake.h"
 #include "client/recipes/presence.h"
 #include "frontend/dns/testing/server.h"
@@ -19,6 +22,12 @@ using testing::IsEmpty;
 using testing::UnorderedElementsAre;
 
 constexpr const char* kSoa = "example.com. 0 SOA ns.example.com. hostmaster.example.com. 1 3600 600 86400 0";
+
+std::string address_lines(int count) {
+  std::string lines;
+  for (int i = 0; i < count; ++i) lines += fmt::format("A 10.0.{}.{}\n", i / 256, i % 256);
+  return lines;
+}
 
 class ServerTest : public NameServerTest {
  protected:
@@ -259,25 +268,130 @@ TEST_F(ServerTest, CH_96_DatagramsAreCutToWhatTheClientTakes) {
   for (int i = 0; i < 60; ++i) many += fmt::format("A 10.0.0.{}\n", i);  // 991 bytes
   put("/dns/web", many);
   EXPECT_TRUE(ask({.name = "web.example.com"})->truncated());
-  EXPECT_TRUE(ask({.name = "web.example.com", .udp_size = 100})->truncated()) << "less than 512 is 512";
+  EXPECT_EQ(ask({.name = "web.example.com", .udp_size = 100}).value().answers.size(), 29U) << "less than 512 is 512";
   EXPECT_EQ(ask({.name = "web.example.com", .udp_size = 1'100})->answers.size(), 60u);
-  put("/dns/web", many + "TXT x\n" + "A 10.1.0.1\nA 10.1.0.2\nA 10.1.0.3\nA 10.1.0.4\nA 10.1.0.5\nA 10.1.0.6\n" +
-                      "A 10.1.0.7\nA 10.1.0.8\nA 10.1.0.9\nA 10.1.1.0\nA 10.1.1.1\nA 10.1.1.2\nA 10.1.1.3\nA 10.1.1.4");
-  EXPECT_TRUE(ask({.name = "web.example.com", .udp_size = 4'096}).value().truncated())
-      << "more than 1,200 we do not send";
+  EXPECT_EQ(ask({.name = "web.example.com"}).value().answers.size(), 29U);
   TestConnection connection(world);
   connection.ask({.name = "web.example.com"});
-  EXPECT_EQ(connection.answer()->answers.size(), 74u);
+  EXPECT_EQ(connection.answer().value().answers.size(), 60U);
 }
 
-TEST_F(ServerTest, CH_96_MoreThanAMessageHoldsIsAFailure) {
-  std::string many;
-  for (int i = 0; i < 5'000; ++i) many += fmt::format("A 10.0.{}.{}\n", i / 256, i % 256);
-  put("/dns/web", many);
+TEST_F(ServerTest, MoreThanAMessageHoldsIsAnsweredWithASubset) {
+  put("/dns/web", address_lines(5'000));
   TestConnection connection(world);
   connection.ask({.name = "web.example.com"});
-  EXPECT_EQ(connection.answer()->rcode(), 2);
-  EXPECT_EQ(server->figures().too_large, 1u);
+  const TestAnswer answer = connection.answer().value();
+  EXPECT_EQ(answer.answers.size(), (65'535U - 33) / 16);
+  EXPECT_FALSE(answer.truncated());
+  EXPECT_EQ(server->figures().too_large, 1U);
+}
+
+TEST_F(ServerTest, EachRecordComesFirstInAFairShareOfTheAnswers) {
+  put("/dns/web", address_lines(4));
+  std::map<std::string, int> first;
+  for (int i = 0; i < 400; ++i) ++first[ask({.name = "web.example.com"}).value().answers.at(0)];
+  EXPECT_EQ(first.size(), 4U);
+  for (const auto& [record, count] : first) EXPECT_GT(count, 70) << record;
+}
+
+TEST_F(ServerTest, SubsetsVaryAndKeepThePreferredTargets) {
+  std::string lines;
+  for (int i = 0; i < 60; ++i) {
+    lines += fmt::format("SRV {} 10 80 n{}\n", i < 30 ? 256 : 200, i);
+    put(fmt::format("/dns/n{}", i), "A 10.0.0.1");
+  }
+  put("/dns/web", lines);
+  std::set<std::string> seen;
+  for (int i = 0; i < 50; ++i) {
+    const TestAnswer answer = ask({.name = "web.example.com", .type = Type::srv}).value();
+    EXPECT_EQ(answer.additional.size(), answer.answers.size());
+    seen.insert_range(answer.answers);
+  }
+  EXPECT_EQ(seen.size(), 30U);
+  EXPECT_THAT(seen, testing::Each(testing::HasSubstr("SRV 200 ")));
+}
+
+TEST_F(ServerTest, AllEphemeralTargetsHaveTheirAddresses) {
+  directory("/dns/web");
+  for (int i = 0; i < 40; ++i) {
+    writer.open(fmt::format("/dns/web/n{}", i),
+                {.mode = {.write = true}, .creation = Creation::if_missing, .ephemeral = true},
+                [this, i](const Outcome<Opened>& opened) {
+                  writer.set_contents(opened->handle, fmt::format("SRV 0 0 80 n{0}.web\nA 10.0.0.{0}", i), {}, nullptr);
+                });
+  }
+  world.run_for(Duration::millis(1));
+  TestConnection connection(world);
+  connection.ask({.name = "web.example.com", .type = Type::srv});
+  const TestAnswer answer = connection.answer().value();
+  EXPECT_EQ(answer.additional.size(), 40U);
+  EXPECT_THAT(answer.additional, testing::Contains("n17.web.example.com. 0 A 0a000011"));
+}
+
+TEST_F(ServerTest, OnlyHaproxyGetsASubsetOfAddressesWithoutTc) {
+  put("/dns/web", address_lines(600) + "TXT " + std::string(250, 'a') + "\nTXT " + std::string(250, 'b'));
+  const auto is_marked = [this](TestQuery query) {
+    query.name = "web.example.com";
+    const TestAnswer answer = ask(query).value();
+    EXPECT_FALSE(answer.answers.empty());
+    return answer.truncated();
+  };
+  EXPECT_FALSE(is_marked({.udp_size = 512}));
+  EXPECT_FALSE(is_marked({.udp_size = 8'192}));
+  EXPECT_TRUE(is_marked({})) << "glibc and nginx";
+  EXPECT_TRUE(is_marked({.udp_size = 1'232})) << "dig and Go";
+  EXPECT_TRUE(is_marked({.udp_size = 512, .dnssec_ok = true})) << "a recursive resolver";
+  EXPECT_TRUE(is_marked({.type = Type::txt, .udp_size = 512}));
+}
+
+// The hosts of the virtual world count as public.
+TEST_F(ServerTest, AFloodOfQueriesIsNotAmplified) {
+  put("/dns/web", address_lines(200));
+  const Bytes query = bytes_of({.name = "web.example.com", .udp_size = 4'096});
+  for (int i = 0; i < 900; ++i) send(query);
+  world.run_for(Duration::millis(500));
+  ASSERT_EQ(heard.size(), 900U);
+  size_t amplified = 0;
+  for (const TestAnswer& answer : heard) {
+    if (answer.size() > 3 * query.size()) amplified += answer.size();
+    EXPECT_TRUE(answer.truncated() && !answer.answers.empty());
+  }
+  EXPECT_LE(amplified, UdpBudget::kPublicBytesPerSecond);
+  EXPECT_GT(server->figures().rate_limited, 800U);
+  world.run_for(Duration::seconds(1));
+  EXPECT_GT(ask({.name = "web.example.com", .udp_size = 4'096}).value().size(), 1'100U);
+}
+
+TEST_F(ServerTest, TheNameServerHasTheServersAddressesUnlessTheZoneHasSome) {
+  server.reset();
+  options.responder.name_servers = {"a.ns", "b.ns", "elsewhere.org."};
+  options.responder.own_hosts = [] { return std::vector<std::string>{"10.0.0.53", "::1"}; };
+  serve(service);
+  EXPECT_THAT(answers("a.ns.example.com"), ElementsAre("a.ns.example.com. 0 A 0a000035"));
+  EXPECT_THAT(answers("ns.example.com"), IsEmpty());
+  EXPECT_THAT(answers("c.ns.example.com"), ElementsAre("rcode 3"));
+  directory("/dns/ns");
+  put("/dns/ns/b", "A 10.0.0.54");
+  EXPECT_THAT(ask({.name = "example.com", .type = Type::ns}).value().additional,
+              ElementsAre("a.ns.example.com. 0 A 0a000035", "a.ns.example.com. 0 AAAA 00000000000000000000000000000001",
+                          "b.ns.example.com. 0 A 0a000036"));
+}
+
+TEST_F(ServerTest, AnIdleConnectionMakesRoomForANewOne) {
+  server.reset();
+  options.connections_max = 2;
+  serve(service);
+  const auto is_answered = [](TestConnection& connection) {
+    if (connection.open()) connection.ask({.name = "example.com"});
+    return connection.answer().has_value();
+  };
+  TestConnection first(world);
+  TestConnection second(world);
+  ASSERT_TRUE(is_answered(second) && is_answered(first));
+  TestConnection third(world);
+  EXPECT_TRUE(is_answered(third));
+  EXPECT_TRUE(is_answered(first));
+  EXPECT_FALSE(second.open());
 }
 
 TEST_F(ServerTest, CH_96_ManyQueriesOnOneConnection) {

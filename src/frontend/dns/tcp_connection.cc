@@ -88,6 +88,7 @@ void TcpConnection::abandon() {
 
 void TcpConnection::answered() {
   --unanswered_;
+  has_answered_ = true;
   if (paused_) read_messages();
   close_if_done();
 }
@@ -99,6 +100,11 @@ void TcpConnection::close_if_done() {
 void TcpConnection::finish() {
   finishing_ = true;
   close_if_done();
+}
+
+std::optional<Instant> TcpConnection::idle_since() const {
+  if (!has_answered_ || unanswered_ > 0 || !received_.empty() || stream_->unsent_bytes() > 0) return std::nullopt;
+  return last_use_;
 }
 
 void TcpConnection::on_timer() {

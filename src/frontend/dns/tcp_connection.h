@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 
 #include "base/bytes.h"
 #include "env/clock.h"
@@ -37,6 +38,8 @@ class TcpConnection final : env::StreamHandler {
   void abandon();
   // Closes when what was asked is answered.
   void finish();
+  // Returns when the last query came, if there was one and all answers have been sent.
+  std::optional<Instant> idle_since() const;
 
  private:
   void on_data(BytesView bytes) override;
@@ -58,6 +61,7 @@ class TcpConnection final : env::StreamHandler {
   size_t unanswered_ = 0;
   bool reading_ = false;  // inside read_messages()
   bool paused_ = false;
+  bool has_answered_ = false;
   bool finishing_ = false;   // takes no more messages
   bool data_ended_ = false;  // there are none but those in received_
   Instant last_use_;

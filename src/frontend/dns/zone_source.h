@@ -1,6 +1,7 @@
 // The source of a zone's records: the tree (zone_tree.h), or an agent of the registry (registry_zone.h).
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <vector>
 
@@ -26,6 +27,8 @@ class ZoneSource {
   virtual ~ZoneSource() = default;  // what was looked up is not completed then
   // May complete inside the call. That there is no such name is no failure. REQUIRES: `name` is in the zone.
   virtual void look_up(const Name& name, Done done) = 0;
+  // Runs `look_ups`, whose calls of look_up() may share their reads.
+  virtual void batch(const std::function<void()>& look_ups) { look_ups(); }
 };
 
 }  // namespace conclave::frontend::dns

@@ -78,8 +78,17 @@ void ZoneTree::look_up(const Name& name, Done done) {
   const std::optional<std::string> path = path_of(zone_, name);
   if (!path) return done(NodeRecords());
   const KnownNode* const known = known_.find(*path);
-  if (known != nullptr && known->ephemeral) return look_up_ephemeral(*path, std::move(done));
-  look_up_node(*path, std::move(done));
+  if (known == nullptr || !known->ephemeral) return look_up_node(*path, std::move(done));
+  const std::string directory = path->substr(0, std::max<size_t>(1, path->rfind('/')));
+  batch([&] { batch_.value()[directory].push_back({.path = *path, .done = std::move(done)}); });
+}
+
+void ZoneTree::batch(const std::function<void()>& look_ups) {
+  if (batch_) return look_ups();
+  batch_.emplace();
+  look_ups();
+  auto wanted = *std::exchange(batch_, std::nullopt);
+  for (auto& [directory, files] : wanted) look_up_ephemeral(directory, std::move(files));
 }
 
 void ZoneTree::look_up_node(const std::string& path, Done done) {
@@ -92,22 +101,31 @@ void ZoneTree::look_up_node(const std::string& path, Done done) {
   });
 }
 
-// If it is still a file, it is not opened unless its contents are new (Z2).
-void ZoneTree::look_up_ephemeral(const std::string& path, Done done) {
-  const size_t slash = path.rfind('/');
-  const std::string directory = slash == 0 ? "/" : path.substr(0, slash);
-  view(directory, kAttempts, [this, path, slash, done = std::move(done)](Outcome<View> view) mutable {
-    if (!view) return done(std::unexpected(std::move(view.error())));
-    const auto entry = std::ranges::find(view->listing, path.substr(slash + 1), &DirectoryEntry::name);
-    if (entry == view->listing.end()) {
-      forget(path);
-      return done(NodeRecords());
+void ZoneTree::look_up_ephemeral(const std::string& directory, std::vector<Wanted> files) {
+  view(directory, kAttempts, [this, files = std::move(files)](Outcome<View> view) mutable {
+    if (!view) {
+      for (Wanted& file : files) file.done(std::unexpected(view.error()));
+      return;
     }
-    if (entry->stat.directory) return look_up_node(path, std::move(done));
-    read_listed(path, entry->stat, [done = std::move(done)](Outcome<Records> records) mutable {
-      if (!records) return done(std::unexpected(std::move(records.error())));
-      done(NodeRecords{.exists = *records != nullptr, .parts = {*records}});
-    });
+    std::ranges::sort(view->listing, {}, &DirectoryEntry::name);
+    for (Wanted& file : files) {
+      const std::string name = file.path.substr(file.path.rfind('/') + 1);
+      const auto found = std::ranges::equal_range(view->listing, name, {}, &DirectoryEntry::name);
+      look_up_listed(found.empty() ? nullptr : &found.front(), file.path, std::move(file.done));
+    }
+  });
+}
+
+// If it is still a file, it is not opened unless its contents are new (Z2).
+void ZoneTree::look_up_listed(const DirectoryEntry* entry, const std::string& path, Done done) {
+  if (entry == nullptr) {
+    forget(path);
+    return done(NodeRecords());
+  }
+  if (entry->stat.directory) return look_up_node(path, std::move(done));
+  read_listed(path, entry->stat, [done = std::move(done)](Outcome<Records> records) mutable {
+    if (!records) return done(std::unexpected(std::move(records.error())));
+    done(NodeRecords{.exists = *records != nullptr, .parts = {*records}});
   });
 }
 

@@ -8,7 +8,9 @@
 //       owner has gone (CH-23). It is looked up in its directory.
 #pragma once
 
+#include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -34,6 +36,8 @@ class ZoneTree final : public ZoneSource {
 
   // Fails as calls of the lock service do.
   void look_up(const Name& name, Done done) override;
+  // Reads a directory once for all of its ephemeral files.
+  void batch(const std::function<void()>& look_ups) override;
 
  private:
   // A node as it is now.
@@ -45,13 +49,18 @@ class ZoneTree final : public ZoneSource {
   };
   using Viewed = conclave::chubby::Completion<View>;
   struct Gathering;
+  struct Wanted {
+    std::string path;
+    Done done;
+  };
 
   void view(const std::string& path, int attempts, Viewed done);
   void open(const std::string& path, int attempts, Viewed done);
   void use(const std::string& path, conclave::chubby::HandleId handle, bool directory, int attempts, Viewed done);
   void look_again(const std::string& path, int attempts, const conclave::chubby::CallError& error, Viewed done);
   void look_up_node(const std::string& path, Done done);
-  void look_up_ephemeral(const std::string& path, Done done);
+  void look_up_ephemeral(const std::string& directory, std::vector<Wanted> files);
+  void look_up_listed(const conclave::chubby::DirectoryEntry* entry, const std::string& path, Done done);
   void gather(const std::string& path, const conclave::chubby::Directory& listing, Done done);
   // Records of a file that was listed with this stat; null if it has gone since.
   void read_listed(const std::string& path, const conclave::chubby::Stat& stat,
@@ -75,6 +84,7 @@ class ZoneTree final : public ZoneSource {
   const Zone zone_;
   const uint32_t ttl_;
   KnownNodes known_;
+  std::optional<std::map<std::string, std::vector<Wanted>>> batch_;  // by directory, during batch()
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 

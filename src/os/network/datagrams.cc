@@ -15,11 +15,12 @@ std::unexpected<Error> refuse(const env::Address& to, std::string_view why) {
 
 }  // namespace
 
-UdpSocket::UdpSocket(Loop& loop, Fd fd, env::Network::Receive receive)
+UdpSocket::UdpSocket(Loop& loop, Fd fd, env::Network::Receive receive, size_t send_max)
     : loop_(loop),
       fd_(std::move(fd)),
       local_(local_address(fd_.get())),
       families_(families_of(fd_.get())),
+      send_max_(send_max),
       reception_(std::make_shared<Reception>(Reception{.receive = std::move(receive)})) {
   loop_.watch(fd_.get(), EPOLLIN, this);
 }
@@ -42,7 +43,7 @@ Result<SocketAddress> UdpSocket::reachable(const env::Address& to) const {
 }
 
 Result<> UdpSocket::send(const env::Address& to, BytesView bytes) {
-  if (bytes.size() > kBytesMax) return refuse(to, std::to_string(bytes.size()) + " bytes are too many for a datagram");
+  if (bytes.size() > send_max_) return refuse(to, std::to_string(bytes.size()) + " bytes are too many for a datagram");
   const auto target = reachable(to);
   if (!target) return std::unexpected(target.error());
   // Whatever stands in the way is a loss like those further on: no room, no route, a firewall.

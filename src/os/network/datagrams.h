@@ -14,8 +14,10 @@ namespace conclave::os {
 class UdpSocket final : public env::DatagramSocket, private Watcher {
  public:
   static constexpr size_t kPerTurnMax = 64;
+  static constexpr size_t kUdpBytesMax = 65'507;
 
-  UdpSocket(Loop& loop, Fd fd, env::Network::Receive receive);
+  // A `send_max` above kBytesMax is for protocols whose clients ask for fragmented datagrams, such as DNS.
+  UdpSocket(Loop& loop, Fd fd, env::Network::Receive receive, size_t send_max = kBytesMax);
   ~UdpSocket() override;
 
   Result<> send(const env::Address& to, BytesView bytes) override;
@@ -36,6 +38,7 @@ class UdpSocket final : public env::DatagramSocket, private Watcher {
   Fd fd_;
   env::Address local_;
   Families families_;
+  size_t send_max_;
   uint64_t dropped_ = 0;
   std::shared_ptr<Reception> reception_;
 };

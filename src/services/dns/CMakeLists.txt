@@ -1,3 +1,3 @@
 conclave_module(services/dns COLD
-  DEPS admin/session server frontend/dns cli/options cli/command process os base
+  DEPS admin/session server frontend/dns cli/options cli/command process wire/http os base
   LIBS fmt::fmt)

@@ -1,12 +1,16 @@
 #include "services/dns/dns.h"
 
+#include <algorithm>
 #include <fmt/format.h>
 #include <string>
 #include <utility>
 
 #include "base/log.h"
+#include "os/network/datagrams.h"
+#include "os/network/interfaces.h"
 #include "os/open_files.h"
 #include "process/call_metrics.h"
+#include "wire/http/server.h"
 
 namespace conclave::cli {
 namespace {
@@ -16,6 +20,30 @@ using frontend::dns::ServerFigures;
 using frontend::dns::Zone;
 
 constexpr Duration kFiguresEvery = Duration::seconds(60);
+
+// Returns the addresses at which clients reach the server. Loopback addresses count only if there are no others.
+std::vector<std::string> own_hosts(const std::vector<env::Address>& listen) {
+  std::vector<std::string> hosts;
+  for (const env::Address& address : listen) {
+    const bool all_ipv4 = address.host == "0.0.0.0";
+    if (!all_ipv4 && address.host != "::" && !address.host.empty()) {
+      hosts.push_back(address.host);
+      continue;
+    }
+    for (std::string& host : os::interface_addresses()) {
+      if (!all_ipv4 || !host.contains(':')) hosts.push_back(std::move(host));
+    }
+  }
+  if (!std::ranges::all_of(hosts, http::is_loopback)) std::erase_if(hosts, http::is_loopback);
+  return hosts;
+}
+
+Result<std::unique_ptr<env::DatagramSocket>> open_udp(os::Loop& loop, const env::Address& local,
+                                                      env::Network::Receive receive) {
+  auto fd = os::datagrams_on(local);
+  if (!fd) return std::unexpected(fd.error());
+  return std::make_unique<os::UdpSocket>(loop, *std::move(fd), std::move(receive), os::UdpSocket::kUdpBytesMax);
+}
 
 }  // namespace
 
@@ -30,6 +58,10 @@ DnsCommand::DnsCommand(CellRun& run, frontend::dns::ServerOptions options, proce
     return;
   }
   options_.listen = *std::move(listen);
+  options_.open_udp = std::bind_front(open_udp, std::ref(run_.world().loop()));
+  options_.datagram_bytes_max = os::UdpSocket::kUdpBytesMax;
+  options_.responder.seed = run_.world().env().entropy.u64();
+  options_.responder.own_hosts = [this] { return own_hosts(options_.listen); };
   auto server = Server::start({.clock = run_.world().env().clock,
                                .executor = run_.executor(),
                                .network = run_.world().network(),
@@ -82,6 +114,8 @@ std::vector<process::Metric> DnsCommand::metrics() const {
   all.insert(all.end(),
              {process::counter("dns_queries", figures.udp_queries + figures.tcp_queries, "Queries over UDP and TCP"),
               process::counter("dns_failures", figures.failed, "Queries that were answered with SERVFAIL"),
+              process::counter("dns_rate_limited", figures.rate_limited,
+                               "UDP answers that were truncated to limit amplification"),
               process::gauge("dns_queries_in_progress", server_->under_way(), "Queries in progress")});
   return all;
 }
@@ -118,6 +152,7 @@ void DnsCommand::tell_figures() {
              {"malformed", figures.malformed},
              {"dropped", figures.dropped},
              {"truncated", figures.truncated},
+             {"rate_limited", figures.rate_limited},
              {"connections", figures.connections},
              {"connections_refused", figures.connections_refused},
              {"cache_hits", client.cache_hits + client.open_hits},

@@ -19,6 +19,7 @@ struct TestQuery {
   uint16_t klass = kClassIn;
   int udp_size = -1;  // no EDNS
   uint8_t edns_version = 0;
+  bool dnssec_ok = false;
 };
 
 inline Bytes bytes_of(const TestQuery& query) {
@@ -34,7 +35,7 @@ inline Bytes bytes_of(const TestQuery& query) {
   append_u16(static_cast<uint16_t>(query.udp_size), &out);
   out += '\0';
   out += static_cast<char>(query.edns_version);
-  append_u16(0, &out);
+  append_u16(query.dnssec_ok ? 0x8000 : 0, &out);
   append_u16(0, &out);
   return out;
 }

@@ -1,6 +1,7 @@
 // For tests: a name server on host 1 of a virtual world, and a client on another host.
 #pragma once
 
+#include <algorithm>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <memory>
@@ -88,7 +89,9 @@ class NameServerTest : public testing::Test {
     const auto answer = ask({.name = name, .type = type});
     if (!answer) return {"no answer"};
     if (answer->rcode() != 0) return {fmt::format("rcode {}", answer->rcode())};
-    return answer->answers;
+    std::vector<std::string> sorted = answer->answers;
+    std::ranges::sort(sorted);
+    return sorted;
   }
 
   sim::World world{1};
