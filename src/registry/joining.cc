@@ -31,7 +31,9 @@ void Joining::heard(const gossip::Packet& packet, const gossip::Table& table, In
     lacks_update |= own == nullptr || (own->sum() != theirs.sum && own->newest() <= theirs.newest);
   }
   comparisons_ = lacks_member ? 0 : comparisons_ + 1;
-  caught_up_ = !lacks_update || comparisons_ >= kComparisonsMax;
+  const bool may_be_truncated = holdings->members.size() == gossip::Holdings::kMembersMax ||
+                                holdings->parts.size() == gossip::Holdings::kPartsMax;
+  caught_up_ = (!lacks_update && !may_be_truncated) || comparisons_ >= kComparisonsMax;
 }
 
 std::optional<gossip::Packet> Joining::question(const gossip::Table& table, Instant now) {

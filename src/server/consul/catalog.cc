@@ -102,7 +102,14 @@ struct Catalog::Contents {
         cut_off(agent.roster().cut_off()),
         datacenter(datacenter_of(agent.group())),
         members(agent.roster().members(now)) {
-    std::erase_if(members, [](const MemberRow& member) { return member.life == Life::left; });
+    // A machine that has left may also be listed as dead, under the ID of an earlier run.
+    std::map<std::string, uint64_t> left;
+    for (const MemberRow& member : members) {
+      if (member.life == Life::left) left[member.name] = std::max(left[member.name], member.version);
+    }
+    std::erase_if(members, [&](const MemberRow& member) {
+      return member.life >= Life::left && left.contains(member.name) && member.version <= left.at(member.name);
+    });
     for (const MemberRow& member : members) {
       for (ServiceRow& row : agent.roster().services_on(member.id, now)) {
         Instances& named = services[row.service.name];
