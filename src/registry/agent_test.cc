@@ -110,6 +110,25 @@ TEST_F(AgentTest, SaysThatNobodyAnswers) {
   EXPECT_EQ(told->size(), 1U);
 }
 
+TEST_F(AgentTest, HasJoinedOnceItKnowsTheOthersOrExpectsNone) {
+  start(2);
+  world_.run_for(Duration::seconds(3600));
+  EXPECT_FALSE(agents_[2]->joined());
+  agents_[2].reset();
+  start(1);
+  world_.run_for(Duration::seconds(1));
+  EXPECT_TRUE(agents_[1]->joined()) << "it was told to join only itself";
+
+  start(1).remember({{.host = "host-2", .port = kGossipPort}});
+  world_.run_for(Joining::kFormerMembersTimeout - Duration::seconds(1));
+  EXPECT_FALSE(agents_[1]->joined());
+  world_.run_for(Duration::seconds(2));
+  EXPECT_TRUE(agents_[1]->joined()) << "the former members may be gone for good";
+  start(2);
+  ASSERT_TRUE(world_.run_until([&] { return agents_[2]->joined(); }, Duration::seconds(5)));
+  EXPECT_THAT(members(2), ElementsAre("m1 alive", "m2 alive"));
+}
+
 TEST_F(AgentTest, TellOfServicesAndTheirHealth) {
   for (const uint32_t host : {1U, 2U, 3U}) start(host);
   world_.run_for(Duration::seconds(5));

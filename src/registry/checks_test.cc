@@ -40,6 +40,7 @@ class ChecksTest : public testing::Test {
   std::unique_ptr<http::Server> server_;
   std::vector<std::string> told_;
   std::string reason_;
+  uint16_t port_ = 0;
   std::vector<std::string> arguments_;  // of the last command
   CheckDone command_done_;
   int running_ = 0;
@@ -55,6 +56,7 @@ class ChecksTest : public testing::Test {
                  [this](const std::string& name, const Service* service) {
                    told_.push_back(name + (service == nullptr ? " gone" : service->passing ? " passes" : " fails"));
                    reason_ = service == nullptr ? "" : service->reason;
+                   port_ = service == nullptr ? 0 : service->port;
                  }};
 };
 
@@ -206,6 +208,31 @@ TEST_F(ChecksTest, K2_AFailureAfterAReloadDoesNotWaitForTheOtherChecks) {
   use({{.what = TtlCheck{}}, {.what = HttpCheck{.address = kServer}, .failures = 1}});
   world_.run_for(Duration::seconds(1));
   EXPECT_THAT(told(), ElementsAre("web passes", "web fails"));
+}
+
+TEST_F(ChecksTest, K3_ANewPortIsAnnouncedAtOnce) {
+  const auto define = [&](uint16_t port, const CheckSpec& check) {
+    checks_.use({{.name = "web", .port = port, .tags = {}, .checks = {check}}});
+  };
+  define(80, {.what = TtlCheck{}});
+  checks_.renew("web", {});
+  told();
+  define(81, {.what = TtlCheck{}});
+  EXPECT_THAT(told(), ElementsAre("web passes")) << "the unchanged check keeps its result";
+  EXPECT_EQ(port_, 81);
+  serve(200);
+  define(80, {.what = TcpCheck{.address = kServer}});
+  EXPECT_THAT(told(), ElementsAre("web fails")) << "the new check has no result yet";
+  EXPECT_EQ(port_, 80);
+  world_.run_for(Duration::seconds(1));
+  EXPECT_THAT(told(), ElementsAre("web passes"));
+}
+
+TEST_F(ChecksTest, K3_NewTagsDoNotTakeAServiceOutOfUse) {
+  use({});
+  told();
+  checks_.use({{.name = "web", .port = 80, .tags = {"v2"}, .checks = {{.what = TtlCheck{}}}}});
+  EXPECT_THAT(told(), ElementsAre("web passes"));
 }
 
 TEST_F(ChecksTest, WhatIsTheSameGoesOnAsItIs) {

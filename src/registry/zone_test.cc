@@ -35,6 +35,20 @@ std::vector<std::string> read(std::string_view text) {
   return out;
 }
 
+TEST(Zone, AServiceMayHaveItsOwnAddress) {
+  Group group;
+  group.add(80, "m1", "10.0.0.1");
+  const auto with = [&](const std::string& address) {
+    group.services[0].service.address = address;
+    return write_zone({}, group.services);
+  };
+  EXPECT_EQ(with("10.0.0.1"), with(""));
+  EXPECT_THAT(with("10.1.1.1"), AllOf(HasSubstr("web A 10.1.1.1\n"), HasSubstr("SRV 0 10 80 ip-10-1-1-1.addr\n"),
+                                      HasSubstr("ip-10-1-1-1.addr A 10.1.1.1\n")));
+  EXPECT_THAT(with("fd00::A"), AllOf(HasSubstr("web AAAA fd00::A\n"), HasSubstr("ip-fd00--a.addr AAAA fd00::A\n")));
+  EXPECT_EQ(with("db.example.com"), "web SRV 0 10 80 db.example.com.\n_web._tcp SRV 0 10 80 db.example.com.\n");
+}
+
 TEST(Zone, ReadsWhatItWrote) {
   Group group;
   group.add(80, "m1", "10.0.0.1");

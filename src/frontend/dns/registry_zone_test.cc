@@ -104,6 +104,24 @@ TEST_F(RegistryZoneTest, R1_AnAgentThatIsBackIsBelievedAtOnce) {
   EXPECT_THAT(answers("web.reg.example"), ElementsAre("web.reg.example. 0 A 0a000001"));
 }
 
+TEST_F(RegistryZoneTest, R2_AnAgentThatHasNotJoinedDeniesNothing) {
+  status = registry::kZoneNotJoined;
+  records = std::string(registry::kZoneIncomplete) + "own A 10.0.0.2\n";
+  world.run_for(Duration::seconds(20));
+  EXPECT_THAT(answers("web.reg.example"), ElementsAre("web.reg.example. 0 A 0a000001")) << "from before its restart";
+  world.run_for(Duration::seconds(15));
+  EXPECT_THAT(answers("web.reg.example"), ElementsAre("rcode 2"));
+  EXPECT_THAT(answers("own.reg.example"), ElementsAre("own.reg.example. 0 A 0a000002"));
+  EXPECT_EQ(ask({.name = "reg.example", .type = Type::soa})->rcode(), 0);
+}
+
+TEST_F(RegistryZoneTest, R2_AnAgentThatIsCutOffDeniesNothing) {
+  records = std::string(registry::kZoneIncomplete) + records;
+  world.run_for(Duration::seconds(2));
+  EXPECT_THAT(answers("web.reg.example"), ElementsAre("web.reg.example. 0 A 0a000001"));
+  EXPECT_THAT(answers("new.reg.example"), ElementsAre("rcode 2"));
+}
+
 TEST_F(RegistryZoneTest, WhatAnotherServerAnswersIsNoZone) {
   type = "text/html";
   records = "<html>\n";

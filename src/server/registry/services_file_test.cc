@@ -57,6 +57,18 @@ check = [{ tcp = "[::1]:5432" }, { ttl_ms = 30000 }, { http = "http://10.0.0.1" 
   EXPECT_EQ(problem(""), "none");
 }
 
+TEST(ServicesFile, AddressMetadataAndLongTags) {
+  settings::Problems problems;
+  const std::string rule = "traefik.http.routers.web.rule=Host(`example.com`) && PathPrefix(`/a`)";
+  const auto services = parse_services(
+      "[[service]]\nname = 'web'\naddress = '10.1.1.1'\nmeta = { Team = 'a b' }\ntags = ['" + rule + "']\n",
+      "services.toml", &problems);
+  ASSERT_FALSE(problems.has_errors()) << to_string(problems.sorted().front());
+  EXPECT_EQ(
+      services,
+      (std::vector<ServiceSpec>{{.name = "web", .tags = {rule}, .address = "10.1.1.1", .meta = {{"Team", "a b"}}}}));
+}
+
 TEST(ServicesFile, SeveralOfOneName) {
   settings::Problems problems;
   const auto services = parse_services("[[service]]\nname = 'web'\n[[service]]\nname = 'web'\nid = '2'\nport = 81\n",
@@ -76,6 +88,9 @@ TEST(ServicesFile, SaysWhatIsWrongAndWhere) {
       {"[[service]]\nname = 'a'\nid = '1'\n[[service]]\nname = 'a'\nid = '1'\n", "two services are named a/1"},
       {"[[service]]\nname = 'a'\nid = 'B'\n", "services.toml:3: error: \"B\" is not a valid name"},
       {"[[service]]\nname = '" + std::string(50, 'a') + "'\nid = '123456'\n", "longer than 55 characters together"},
+      {"[[service]]\nname = 'a'\naddress = '10.0.0.1:80'\n", "is not a valid service address"},
+      {"[[service]]\nname = 'a'\nmeta = { 'a.b' = 'c' }\n", "is not a valid metadata key"},
+      {"[[service]]\nname = 'a'\nmeta = { a = 1 }\n", "a must be a string"},
       {"[[service]]\nname = 'a'\nport = '80'\n", "from 1 to 65535, without quotes"},
       {"[[service]]\nname = 'a'\nprot = 80\n", "unknown service key prot: did you mean port?"},
       {"[[service]]\nname = 'a'\ncheck = [{}]\n", "a health check needs exactly one of tcp, http, command and ttl_ms"},

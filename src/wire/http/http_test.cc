@@ -44,7 +44,21 @@ TEST(HttpMessage, ReadsARequestAsOthersMayWriteIt) {
   EXPECT_EQ((*request)->query, (std::map<std::string, std::string>{{"a", "+"}, {"why", "disk full!"}}));
   EXPECT_EQ((*request)->host, "localhost:80");
   const char asks[] = "PUT / HTTP/1.1\r\nHost: a\r\nExpect: 100-continue\r\nContent-Length: 9\r\n\r\n";
-  EXPECT_TRUE(*read_request(asks, kBodyMax)) << "its body would never come";
+  EXPECT_TRUE((*read_request(asks, kBodyMax))->awaits_continue) << "its body would never come";
+}
+
+TEST(HttpMessage, ReadsBodiesAndRepeatedParameters) {
+  const std::string head = "PUT /?a=1&a=2 HTTP/1.1\r\nHost: a\r\n";
+  const std::string chunked = head + "Transfer-Encoding: chunked\r\n\r\n1\r\na\r\n";
+  for (const std::string& text : {head + "Content-Length: 2\r\n\r\nab", chunked + "1\r\nb\r\n0\r\n\r\n"}) {
+    const Request request = **read_request(text, kBodyMax);
+    EXPECT_EQ(request.body, "ab");
+    EXPECT_EQ(request.parameters, (std::vector<std::pair<std::string, std::string>>{{"a", "1"}, {"a", "2"}}));
+  }
+  EXPECT_FALSE(*read_request(chunked, kBodyMax));
+  EXPECT_EQ(read_request(chunked + "ffffff\r\n" + std::string(kBodyMax, 'x'), kBodyMax).error().kind, ErrorKind::limit);
+  EXPECT_FALSE(read_request(head + "Content-Length: 0\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\n", kBodyMax));
+  EXPECT_FALSE(read_request(head + "Transfer-Encoding: gzip\r\n\r\n", kBodyMax));
 }
 
 TEST(HttpMessage, WaitsForTheWholeRequest) {

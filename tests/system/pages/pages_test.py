@@ -141,6 +141,7 @@ def registry(page: Page, machines: list[Machine]) -> None:
             two.write("gossip.keys", one.read("gossip.keys"))
             two.type("chmod 600 gossip.keys")
     one.type("until conclave registry services web | grep -q passing; do sleep 0.1; done")
+    expect(page.type(one), '"Port":9000')
     page.take("toml")  # of a replica
     page.type(one)
     one.type("conclave agent --name host7 --listen 10.0.0.1:7947 --http 127.0.0.1:7981 --keys gossip.keys "
