@@ -93,8 +93,8 @@ void declare_txn(CommandLine* txn) {
   show->add_option("id", arguments->name, "transaction name, or a unique prefix")->required()->value_name("ID");
   show->footer = kCodes;
   CommandLine* forget =
-      add(txn, "forget", "make a committed transaction stop waiting for a database that was lost or recreated",
-          arguments, [arguments](const CellOptions& cell) {
+      add(txn, "forget", "make a decided transaction stop waiting for a database that was lost or recreated", arguments,
+          [arguments](const CellOptions& cell) {
             return forget_database(cell, arguments->recover.directory, arguments->name, arguments->database);
           });
   forget->add_option("id", arguments->name, "transaction name, or a unique prefix")->required()->value_name("ID");

@@ -82,6 +82,11 @@ std::string RecoveryText::lines(const txn::RecoveryReport& report) {
                                       json_string(trouble.why))
                         : fmt::format("{}: {}", trouble.where, trouble.why));
   }
+  for (const auto& warning : report.warnings) {
+    now.push_back(json_ ? fmt::format(R"({{"event":"warning","where":{},"why":{}}})", json_string(warning.where),
+                                      json_string(warning.why))
+                        : fmt::format("{}: warning: {}", warning.where, warning.why));
+  }
   for (std::string& line : now) std::ranges::replace(line, '\n', ' ');  // others may give any name
   std::string out;
   for (const auto& branch : report.ended) out += branch_line(branch, true, json_) + '\n';

@@ -156,9 +156,9 @@ int forget_database(const CellOptions& cell, const std::string& directory, const
   if (const int code = find_transaction(cell, ledger, name, &one); code != 0) return code;
   auto entry = ledger.find(one.name, {.timeout = cell.patience});
   if (!entry) return complain(entry.error());
-  if (!*entry || (*entry)->record.state != txn::Decision::committed) {
-    return refuse(fmt::format("transaction {} is not committed, and `txn forget` applies only to committed "
-                              "transactions: run `conclave txn recover`",
+  if (!*entry || (*entry)->record.state == txn::Decision::open) {
+    return refuse(fmt::format("transaction {} is not committed or aborted yet, and `txn forget` applies only to "
+                              "decided transactions: run `conclave txn recover`",
                               one.name),
                   kCellRefused);
   }
@@ -188,11 +188,13 @@ int recover_transactions(const CellOptions& cell, const TxnRecoverOptions& optio
   if (!others) return refuse(others.error().message, kCellMisused);
   const bool service = options.every > Duration();
   txn::RecoveryOptions recovery_options{.directory = options.directory, .kept = options.kept};
-  if (!service) recovery_options.answer = std::max(options.wait, kSingleRunDatabaseTimeoutMin);
+  const Duration database_timeout = std::max(options.wait, kSingleRunDatabaseTimeoutMin);
+  if (!service) recovery_options.answer = database_timeout;
   txn::Recovery recovery(**client, *std::move(databases), std::move(recovery_options));
   RecoveryText text(cell.json);
   const Instant begun = (*client)->core()->now();
-  std::optional<std::set<std::string>> waits;  // of those that were there at first
+  std::set<std::string> waits;  // of those that were there at first
+  bool has_seen_all = false;    // Every database has answered or timed out once.
   const auto round = [&]() -> process::Round {
     const auto report = recovery.round({.timeout = cell.patience});
     if (!report) {
@@ -204,12 +206,14 @@ int recover_transactions(const CellOptions& cell, const TxnRecoverOptions& optio
     print_text(stdout, text.lines(*report));
     if (service) return {.problem = report->troubles.empty() ? "" : "the last transaction recovery pass had errors"};
     const std::set<std::string> now = unfinished(*report);
-    if (!waits) waits = now;
-    std::erase_if(*waits, [&](const std::string& name) { return !now.contains(name); });
-    if (waits->empty()) return {.exit_code = report->troubles.empty() ? kCellDone : kCellRefused};
+    if (!has_seen_all) waits = now;
+    has_seen_all = has_seen_all || !report->is_partial;
+    if (report->is_partial && (*client)->core()->now() - begun < database_timeout * 2) return {};
+    std::erase_if(waits, [&](const std::string& name) { return !now.contains(name); });
+    if (waits.empty()) return {.exit_code = report->troubles.empty() ? kCellDone : kCellRefused};
     if ((*client)->core()->now() - begun < options.wait) return {};
     return {.exit_code =
-                refuse(fmt::format("timed out recovering transactions: {}", fmt::join(*waits, ", ")), kCellRefused)};
+                refuse(fmt::format("timed out recovering transactions: {}", fmt::join(waits, ", ")), kCellRefused)};
   };
   return run_periodically(process, service ? options.every : kPause, round)
       .value_or(service ? kCellDone : kCellRefused);

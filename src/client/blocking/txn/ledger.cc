@@ -5,6 +5,8 @@
 #include <random>
 #include <utility>
 
+#include "client/blocking/txn/history.h"
+
 namespace conclave::txn {
 
 using blocking::CallOptions;
@@ -81,11 +83,23 @@ chubby::Outcome<Ledger::Names> Ledger::names(const CallOptions& call) const {
         call);
   }
   if (!file) return std::unexpected(std::move(file.error()));
-  const auto read = file->get_contents(call);
+  return read_names(*file, call);
+}
+
+chubby::Outcome<std::optional<Ledger::Names>> Ledger::find_names(const CallOptions& call) const {
+  const auto file = client_.open(path(kCellFile), {}, call);
+  if (!file && file.error().code == CallCode::no_node) return std::nullopt;
+  if (!file) return std::unexpected(file.error());
+  return read_names(*file, call);
+}
+
+chubby::Outcome<Ledger::Names> Ledger::read_names(const Handle& file, const CallOptions& call) const {
+  const auto read = file.get_contents(call);
   if (!read) return std::unexpected(read.error());
   auto names = parse_names(read->contents);
   if (!names) return chubby::failed(CallCode::bad_argument, path(kCellFile) + " does not contain a valid cell name");
   names->generation = read->stat.content_generation;
+  names->modified_ms = read->stat.modified_ms;
   return *std::move(names);
 }
 
@@ -166,7 +180,7 @@ chubby::Outcome<Decision> Ledger::decide(std::string_view transaction, Entry& en
     if (!somebody_changed_it(written.error())) return std::unexpected(written.error());
     auto now = find(transaction, call);
     if (!now) return std::unexpected(std::move(now.error()));
-    if (!*now) return Decision::aborted;
+    if (!*now) return History::read(client_, directory_, transaction, call).transform(&History::outcome);
     entry = *std::move(*now);
   }
   return entry.record.state;

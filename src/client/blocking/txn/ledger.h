@@ -13,6 +13,10 @@
 
 namespace conclave::txn {
 
+// A cell that is restored from a backup skips 2^22 epochs, which are the upper halves of its generations. An election
+// takes up to 256. So generations that differ by this much have a restore between them.
+inline constexpr uint64_t kRestoreLeap = uint64_t{1} << 53;
+
 class Ledger {
  public:
   // A record as it was read.
@@ -28,6 +32,7 @@ class Ledger {
     std::string now;
     std::vector<std::string> former;
     uint64_t generation = 0;  // of the file
+    int64_t modified_ms = 0;  // wall clock of a master
   };
 
   // REQUIRES: the client outlives *this.
@@ -36,6 +41,8 @@ class Ledger {
 
   // Drawn when they are first asked for in the whole cell.
   [[nodiscard]] chubby::Outcome<Names> names(const blocking::CallOptions& call = {}) const;
+  // Returns nothing if no transaction or recovery has used the directory.
+  [[nodiscard]] chubby::Outcome<std::optional<Names>> find_names(const blocking::CallOptions& call = {}) const;
   [[nodiscard]] chubby::Outcome<std::string> cell(const blocking::CallOptions& call = {}) const;
   // Writes the names anew, with another one for now if `restored`, unless somebody else did since they were read.
   [[nodiscard]] chubby::Outcome<void> renew(const Names& read, bool restored,
@@ -52,8 +59,8 @@ class Ledger {
                                                            const blocking::CallOptions& call = {}) const;
   // Names of transactions.
   [[nodiscard]] chubby::Outcome<std::vector<std::string>> list(const blocking::CallOptions& call = {}) const;
-  // Writes `decision` unless there is one: the first one counts. Returns what the record says; one that is gone was
-  // aborted.
+  // Writes `decision` unless there is one: the first one counts. Returns what the record says. If the record is
+  // gone, returns the outcome that the cell remembers, or `open` if that cannot be known.
   [[nodiscard]] chubby::Outcome<Decision> decide(std::string_view transaction, Entry& entry, Decision decision,
                                                  const blocking::CallOptions& call = {}) const;
   // Writes what the record of this entry is by now. Fails if somebody else did.
@@ -67,6 +74,7 @@ class Ledger {
   std::string path(std::string_view name) const { return directory_ + '/' + std::string(name); }
   chubby::Outcome<blocking::Handle> open(std::string_view name, const chubby::OpenOptions& options,
                                          const blocking::CallOptions& call) const;
+  chubby::Outcome<Names> read_names(const blocking::Handle& file, const blocking::CallOptions& call) const;
 
   const blocking::Client& client_;
   const std::string directory_;

@@ -46,6 +46,8 @@ class Database {
   [[nodiscard]] virtual Result<std::string> name() = 0;
   // As Participant::run(), after name().
   virtual std::string run() const { return {}; }
+  // After name(): how a failover could lose prepared transactions. Empty if there is no such risk.
+  virtual std::string replication_risk() { return {}; }
   // The names of all that is prepared there and that this connection may see, also of others.
   [[nodiscard]] virtual Result<std::vector<std::string>> prepared() = 0;
   // Whether the connection is gone that has prepared a branch which prepared() has just told: then its program cannot

@@ -5,6 +5,11 @@
 #include <utility>
 
 namespace conclave::txn {
+namespace {
+
+constexpr Duration kRoundWait = Duration::seconds(1);
+
+}  // namespace
 
 Places::Places(std::shared_ptr<blocking::Core> core, std::vector<std::unique_ptr<Database>> databases,
                Duration patience)
@@ -15,10 +20,14 @@ Places::Places(std::shared_ptr<blocking::Core> core, std::vector<std::unique_ptr
 void Places::look() {
   for (size_t at = 0; at < places_.size(); ++at) {
     Place& place = places_[at];
-    place.there = false;
-    // Too late: what is left is seen again.
-    if (place.ended.valid() && place.ended.is_done()) (void)place.ended.get();
+    if (std::exchange(place.there, false)) place.ended_late.clear();  // The last round has used them.
+    if (place.ended.valid() && place.ended.is_done()) {
+      for (const Order& order : place.ended.get()) {
+        if (order.ended.value_or(false)) place.ended_late.insert(name_of(order.branch));
+      }
+    }
     if (place.ended.valid() || place.told.valid()) continue;
+    place.asked = core_->now();
     place.told = blocking::Errand<Result<Told>>(core_, [&database = *place.database, at] { return ask(database, at); });
   }
 }
@@ -29,6 +38,7 @@ Result<Places::Told> Places::ask(Database& database, size_t place) {
   if (!name) return std::unexpected(std::move(name.error()));
   told.name = *std::move(name);
   told.run = database.run();
+  told.risk = database.replication_risk();
   auto prepared = database.prepared();
   if (!prepared) return std::unexpected(std::move(prepared.error()));
   for (std::string& text : *prepared) {
@@ -42,25 +52,47 @@ Result<Places::Told> Places::ask(Database& database, size_t place) {
 
 std::vector<Places::Sight> Places::seen(std::vector<Silent>* silent) {
   std::vector<Sight> all;
-  const Instant until = core_->now() + patience_;
   for (Place& place : places_) {
-    if (!place.told.valid() || !place.told.wait(until)) {
-      silent->push_back({.database = place.name, .why = "the database does not answer"});
+    if (!place.told.valid() || !place.told.wait(place.asked + std::min(patience_, kRoundWait))) {
+      if (core_->now() >= place.asked + patience_) {
+        silent->push_back({.database = place.name, .why = "the database does not answer"});
+        place.is_new = false;
+      } else if (!place.failure.empty()) {
+        silent->push_back({.database = place.name, .why = place.failure});
+      }
       continue;
     }
     auto told = place.told.get();
+    place.is_new = false;
+    place.failure = told ? "" : told.error().message;
     place.follows = !told && told.error().kind == ErrorKind::unsupported;
     if (place.follows) place.run.clear();  // it may have been the primary
     if (!told) {
-      silent->push_back({.database = place.name, .why = std::move(told.error().message)});
+      silent->push_back({.database = place.name, .why = place.failure});
       continue;
     }
     place.name = std::move(told->name);
     place.run = std::move(told->run);
+    place.risk = std::move(told->risk);
     place.there = true;
     std::ranges::move(told->prepared, std::back_inserter(all));
   }
   return all;
+}
+
+bool Places::is_awaiting() const {
+  return std::ranges::any_of(places_, [&](const Place& place) {
+    const bool is_ending = place.ended.valid() || (place.told.valid() && !place.ended_late.empty());
+    return place.is_new || (is_ending && core_->now() < place.asked + patience_);
+  });
+}
+
+std::map<std::string, std::string> Places::replication_risks() const {
+  std::map<std::string, std::string> risks;
+  for (const Place& place : places_) {
+    if (!place.risk.empty()) risks[place.name] = place.risk;
+  }
+  return risks;
 }
 
 std::optional<size_t> Places::find(std::string_view database) const {
@@ -85,28 +117,31 @@ bool Places::all_known() const {
 }
 
 void Places::end(std::vector<Order>& orders) {
-  std::vector<Place*> asked;
+  std::vector<std::vector<Order*>> sent(places_.size());
+  for (Order& order : orders) {
+    Place& place = places_[order.place];
+    if (!place.there) continue;
+    order.ended = place.ended_late.erase(name_of(order.branch)) > 0;
+    if (!*order.ended) sent[order.place].push_back(&order);
+  }
   for (size_t at = 0; at < places_.size(); ++at) {
-    Place& place = places_[at];
+    if (sent[at].empty()) continue;
     std::vector<Order> mine;
-    std::ranges::copy_if(orders, std::back_inserter(mine), [at](const Order& order) { return order.place == at; });
-    if (mine.empty() || !place.there) continue;
-    asked.push_back(&place);
-    auto end = [&database = *place.database, mine = std::move(mine)]() mutable {
+    for (const Order* const order : sent[at]) mine.push_back(*order);
+    auto end = [&database = *places_[at].database, mine = std::move(mine)]() mutable {
       for (Order& order : mine) order.ended = database.end(order.branch, order.decision, order.by_force);
       return std::move(mine);
     };
-    place.ended = blocking::Errand<std::vector<Order>>(core_, std::move(end));
+    places_[at].asked = core_->now();
+    places_[at].ended = blocking::Errand<std::vector<Order>>(core_, std::move(end));
   }
-  const Instant until = core_->now() + patience_;
-  for (Place* const place : asked) {
-    place->there = place->ended.wait(until);
-    if (!place->there) continue;
-    const std::vector<Order> mine = place->ended.get();
-    auto next = mine.begin();
-    for (Order& order : orders) {
-      if (&places_[order.place] == place) order.ended = (next++)->ended;
-    }
+  for (size_t at = 0; at < places_.size(); ++at) {
+    if (sent[at].empty()) continue;
+    Place& place = places_[at];
+    place.there = place.ended.wait(place.asked + std::min(patience_, kRoundWait));
+    if (!place.there) continue;
+    const std::vector<Order> mine = place.ended.get();
+    for (size_t i = 0; i < mine.size(); ++i) sent[at][i]->ended = mine[i].ended;
   }
 }
 

@@ -1,7 +1,9 @@
 // The databases of a recovery. Each is asked on a thread of its own, so that one that does not answer holds up no
-// other: it is waited for no longer than `patience`, and left out until it has answered.
+// other: each question is waited for at most a second, and the database is left out until it has answered. After
+// `patience`, it is reported as silent.
 #pragma once
 
+#include <map>
 #include <memory>
 #include <optional>
 #include <set>
@@ -44,6 +46,10 @@ class Places {
   void look();
   // What has been told since. Those that do not tell it are not there until the next look().
   std::vector<Sight> seen(std::vector<Silent>* silent);
+  // Whether a database that is not yet overdue has never answered, or is still ending branches.
+  bool is_awaiting() const;
+  // Database::replication_risk(), by the name of the database.
+  std::map<std::string, std::string> replication_risks() const;
 
   // Nothing: there is no such database, or it is not there.
   std::optional<size_t> find(std::string_view database) const;
@@ -59,6 +65,7 @@ class Places {
   struct Told {
     std::string name;
     std::string run;
+    std::string risk;
     std::vector<Sight> prepared;
   };
   // Its thread has the database as long as one of these is valid and not ready.
@@ -68,6 +75,11 @@ class Places {
     std::string run = {};
     bool follows = false;  // another server
     bool there = false;
+    bool is_new = true;        // It has neither answered nor timed out yet.
+    std::string failure = {};  // of the last answer
+    std::string risk = {};
+    Instant asked = {};
+    std::set<std::string> ended_late = {};  // branches, confirmed after their round had stopped waiting
     blocking::Errand<Result<Told>> told = {};
     blocking::Errand<std::vector<Order>> ended = {};
   };

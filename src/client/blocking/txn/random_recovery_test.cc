@@ -1,7 +1,8 @@
 // Transactions and recoveries as programs have them, in the world of the simulator, with databases that answer late, do
 // what they were asked for and lose the connection, or never answer; and a cell that does not answer for a while.
-// Programs are lost at any moment, at times with their machine. Whatever happens, a transaction ends alike everywhere,
-// as its program was told, and nothing stays prepared.
+// Programs are lost at any moment, at times with their machine. A failover brings back branches that had ended, and
+// settle() is called at any moment. Whatever happens, a transaction ends alike everywhere, as every verdict said, and
+// nothing stays prepared.
 #include <algorithm>
 #include <fmt/format.h>
 #include <gmock/gmock.h>
@@ -47,6 +48,7 @@ struct Run {
   const bool keeps;  // the records of what has ended
   chubby::FakeCell cell;
   bool faults = true;
+  std::vector<std::string> begun;  // all transactions
 };
 
 class Store {
@@ -91,6 +93,12 @@ class Store {
   void close_holder(const std::string& branch) {
     const auto found = prepared_.find(branch);
     if (found != prepared_.end()) found->second->cut = found->second->gone = true;
+  }
+  // The promoted standby has every PREPARE, but may lack the end of any branch.
+  void fail_over() {
+    for (const auto& [branch, decision] : ended_) {
+      if (run_.random.chance(1, 8)) prepared_[branch] = std::make_shared<Wire>(true, true);
+    }
   }
   const std::map<std::string, std::shared_ptr<Wire>>& prepared() const { return prepared_; }
   // How the branches of each transaction have ended.
@@ -312,6 +320,7 @@ class Program {
   void transfer() {
     wires_.clear();
     Transaction transaction(session_.client);
+    run_.begun.push_back(transaction.name());
     for (const auto& store : stores_) {
       if (run_.random.chance(1, 4)) continue;
       const auto wire = std::make_shared<Wire>();
@@ -320,8 +329,7 @@ class Program {
     }
     if (wires_.empty()) return;
     Outcome outcome = transaction.commit().outcome;
-    if (lost_) return;                                         // there is nobody to be told
-    if (outcome == Outcome::undecided && !run_.keeps) return;  // it is too late to ask
+    if (lost_) return;  // there is nobody to be told
     while (outcome == Outcome::undecided && !lost_) {
       if (session_.client.session_state() == chubby::SessionState::expired) session_.client.restart();
       const auto settled = settle(session_.client, transaction.name(), {}, {.timeout = Duration::seconds(1)});
@@ -350,6 +358,19 @@ void recover(Run& run, const std::vector<std::unique_ptr<Store>>& stores, const 
   }
 }
 
+// Asks about transactions that have just begun, and about earlier ones.
+void audit(Run& run, std::vector<Program::Told>* told) {
+  const Session session(run);
+  (void)Ledger(session.client).cell();
+  while (run.faults) {
+    run.stage.sleep(run.up_to(Duration::seconds(1)));
+    if (run.begun.empty()) continue;
+    const std::string name = run.random.chance(1, 2) ? run.begun.back() : run.begun[run.random.below(run.begun.size())];
+    const auto outcome = settle(session.client, name, {}, {.timeout = Duration::seconds(1)});
+    if (outcome) told->push_back({.name = name, .outcome = *outcome});
+  }
+}
+
 // Returns what programs were told, line by line.
 std::vector<std::string> run_one(uint64_t seed) {
   Run run(seed);
@@ -363,12 +384,15 @@ std::vector<std::string> run_one(uint64_t seed) {
   for (int i = 0; i < 3; ++i) programs.emplace_back(run, stores);
   for (Program& program : programs) threads.push_back(run.stage.begin([&program] { program.work(); }));
   for (int i = 0; i < 2; ++i) threads.push_back(run.stage.begin([&] { recover(run, stores, over); }));
+  std::vector<Program::Told> told;
+  for (int i = 0; i < 2; ++i) threads.push_back(run.stage.begin([&] { audit(run, &told); }));
   const Instant end = run.stage.now() + kFaults;
   while (run.stage.now() < end) {
     run.stage.run_until([] { return false; }, run.up_to(Duration::seconds(3)));
     auto struck = programs.begin();
     std::advance(struck, run.random.below(programs.size()));
     struck->strike();
+    if (run.random.chance(1, 3)) stores[run.random.below(stores.size())]->fail_over();
   }
   run.faults = false;
   run.stage.run_until([] { return false; }, kRest);
@@ -385,12 +409,11 @@ std::vector<std::string> run_one(uint64_t seed) {
   }
   for (const auto& [transaction, states] : ends) EXPECT_EQ(states.size(), 1u) << transaction << " is torn";
   std::vector<std::string> lines;
-  for (const Program& program : programs) {
-    for (const auto& [name, outcome] : program.told()) {
-      lines.push_back(fmt::format("{} {}", name, to_string(outcome)));
-      const bool is_committed = ends.contains(name) && ends.at(name).contains(Decision::committed);
-      EXPECT_EQ(is_committed, outcome == Outcome::committed) << lines.back();
-    }
+  for (const Program& program : programs) told.append_range(program.told());
+  for (const auto& [name, outcome] : told) {
+    lines.push_back(fmt::format("{} {}", name, to_string(outcome)));
+    const bool is_committed = ends.contains(name) && ends.at(name).contains(Decision::committed);
+    EXPECT_EQ(outcome, is_committed ? Outcome::committed : Outcome::aborted) << lines.back();
   }
   return lines;
 }

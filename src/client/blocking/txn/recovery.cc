@@ -1,26 +1,23 @@
 #include "client/blocking/txn/recovery.h"
 
 #include <algorithm>
-#include <chrono>
 #include <fmt/format.h>
 #include <limits>
 #include <utility>
+
+#include "client/blocking/txn/history.h"
 
 namespace conclave::txn {
 namespace {
 
 constexpr size_t kNowhere = std::numeric_limits<size_t>::max();
 
-int64_t wall_clock_ms() {
-  const auto now = std::chrono::system_clock::now().time_since_epoch();
-  return std::chrono::duration_cast<std::chrono::milliseconds>(now).count();
-}
-
 }  // namespace
 
 Recovery::Recovery(const blocking::Client& client, std::vector<std::unique_ptr<Database>> databases,
                    RecoveryOptions options)
-    : core_(client.core()),
+    : client_(client),
+      core_(client.core()),
       ledger_(client, options.directory),
       options_(std::move(options)),
       places_(core_, std::move(databases), options_.answer) {}
@@ -40,14 +37,14 @@ chubby::Outcome<RecoveryReport> Recovery::round(const blocking::CallOptions& cal
     if (*is_due) (one.decision == Decision::committed ? committed : others).push_back(std::move(one));
   }
   std::erase_if(seen_, [](const auto& one) { return !one.second.again; });
-  first_round_ = false;
+  first_round_ = first_round_ && places_.is_awaiting();
   // The cell may take a while to write something: a new master waits for clients that are lost.
   end(*names, committed, &report);
   const auto restored = look_for_restore(*names, call);
   if (!restored) report.troubles.push_back({.where = "the cell", .why = words(restored.error())});
   if (!restored || *restored) {
     for (const Case& one : others) report.open.push_back(one.transaction);
-    return report;
+    others.clear();
   }
   for (Case& one : others) {
     if (one.decision != Decision::open) continue;
@@ -56,6 +53,9 @@ chubby::Outcome<RecoveryReport> Recovery::round(const blocking::CallOptions& cal
     one.decision = written.value_or(Decision::open);
   }
   end(*names, others, &report);
+  let_go(committed, call, &report);
+  let_go(others, call, &report);
+  report.is_partial = places_.is_awaiting();
   return report;
 }
 
@@ -78,6 +78,9 @@ std::vector<Recovery::Case> Recovery::find(const Ledger::Names& names, const std
     report->troubles.push_back(
         {.where = one.database.empty() ? "a database" : std::move(one.database), .why = std::move(one.why)});
   }
+  for (auto& [database, risk] : places_.replication_risks()) {
+    report->warnings.push_back({.where = database, .why = std::move(risk)});
+  }
   std::vector<Case> cases;
   for (auto& [transaction, one] : found) {
     one.transaction = transaction;
@@ -98,31 +101,47 @@ chubby::Outcome<bool> Recovery::judge(const Ledger::Names& names, Case& one, con
     report->open.push_back(one.transaction);
     return false;
   }
-  auto record = ledger_.find(one.transaction, call);
-  if (!record && record.error().code == chubby::CallCode::bad_argument) {
-    report->troubles.push_back({.where = one.transaction, .why = record.error().message});
+  const auto decision = ledger_.find(one.transaction, call).and_then([&](std::optional<Ledger::Entry> record) {
+    one.record = std::move(record);
+    if (one.record) return chubby::Outcome<Decision>(one.record->record.state);
+    return one.branches.empty() ? Decision::open : recall(one.transaction, call);
+  });
+  if (!decision && decision.error().code == chubby::CallCode::bad_argument) {
+    report->troubles.push_back({.where = one.transaction, .why = decision.error().message});
     return false;
   }
-  if (!record) return std::unexpected(std::move(record.error()));
-  one.record = *std::move(record);
-  one.decision = one.record ? one.record->record.state : Decision::aborted;
+  if (!decision) return std::unexpected(decision.error());
+  one.decision = *decision;
   one.by_force = known >= options_.patience;
+  const bool is_lost = !one.record && one.decision == Decision::open;
   bool forgotten = false;
   for (const Places::Sight& sight : one.branches) {
     // `aborted` does not help: settle() may have written it over an open record that the backup had.
-    if (one.decision == Decision::committed || sight.branch->cell == names.now) continue;
+    const bool is_restored = one.decision != Decision::committed && sight.branch->cell != names.now;
+    if (!is_restored && !is_lost) continue;
     forgotten = true;
+    const char* const cause = is_restored ? "was prepared before the cell was restored from a backup, and the backup "
+                                            "does not contain"
+                                          : "is still prepared, but the cell no longer has";
     report->troubles.push_back(
         {.where = places_.name(sight.place),
-         .why = fmt::format("{} was prepared before the cell was restored from a backup, and the backup does not "
-                            "contain the decision to commit or abort. Commit the transaction by hand if another "
+         .why = fmt::format("{} {} the decision to commit or abort. Commit the transaction by hand if another "
                             "database has committed its part; otherwise roll it back",
-                            sight.name)});
+                            sight.name, cause)});
   }
-  if (forgotten) return false;
+  if (forgotten || is_lost) return false;
   if (one.decision != Decision::open || abandoned || known >= one.record->record.timeout) return true;
   report->open.push_back(one.transaction);
   return false;
+}
+
+// Programs of release 0.3.0 and earlier delete the record of an abort even if a branch is still prepared, and rely on
+// recovery to roll that branch back.
+chubby::Outcome<Decision> Recovery::recall(const std::string& transaction, const blocking::CallOptions& call) const {
+  return History::read(client_, options_.directory, transaction, call).transform([&](const History& history) {
+    const Decision outcome = history.outcome();
+    return outcome == Decision::open && !start_time_s(transaction) ? Decision::aborted : outcome;
+  });
 }
 
 // In each session anew: a restore ends them all.
@@ -147,6 +166,8 @@ std::string Recovery::doubt(const Record& record, const Member& member) const {
     return fmt::format("two of the given databases have the same name: {}", kCopy);
   }
   if (!places_.find(member.database)) return "no reachable database has the name recorded in the transaction";
+  // A branch that appears later is still rolled back, because the history lists the abort.
+  if (record.state == Decision::aborted) return {};
   if (std::ranges::count(record.members, member.database, &Member::database) > 1) {
     return fmt::format("two databases of the transaction have the same name; possible cause: {}", kCopy);
   }
@@ -172,7 +193,7 @@ void Recovery::end(const Ledger::Names& names, std::vector<Case>& cases, Recover
       aims.emplace_back(&one, member);
     };
     txn::Branch branch = {.cell = names.now, .transaction = one.transaction};
-    for (size_t i = 0; one.decision == Decision::committed && i < one.record->record.members.size(); ++i) {
+    for (size_t i = 0; one.record && i < one.record->record.members.size(); ++i) {
       Member& member = one.record->record.members[i];
       ++branch.number;
       const size_t place =
@@ -190,7 +211,7 @@ void Recovery::end(const Ledger::Names& names, std::vector<Case>& cases, Recover
         } else {
           report->left.push_back({.transaction = one.transaction,
                                   .database = member.database,
-                                  .decision = Decision::committed,
+                                  .decision = one.decision,
                                   .why = std::move(why)});
         }
       }
@@ -213,19 +234,29 @@ void Recovery::end(const Ledger::Names& names, std::vector<Case>& cases, Recover
         .push_back(
             {.transaction = one->transaction, .database = places_.name(order.place), .decision = order.decision});
   }
-  for (Case& one : cases) {
-    if (one.record && one.decision != Decision::open) let_go(one);
-  }
 }
 
-// Nobody waits for the cell here: what fails is done by the next round.
-void Recovery::let_go(Case& one) const {
-  const bool over = one.branches.empty() && std::ranges::all_of(one.record->record.members, &Member::ended) &&
-                    wall_clock_ms() - one.record->modified_ms >= options_.kept.ms();
-  if (one.changed) {
-    ledger_.save(*std::move(one.record));
-  } else if (one.decision == Decision::aborted || over) {
-    ledger_.forget(*std::move(one.record));
+// A record stays until every database has confirmed the end of its branch, and its outcome is listed in the history.
+// What fails here is done by the next round.
+void Recovery::let_go(std::vector<Case>& cases, const blocking::CallOptions& call, RecoveryReport* report) const {
+  const int64_t now_ms = wall_clock_ms(*core_);
+  for (Case& one : cases) {
+    // A record that is still `open` was deleted by another process before this round could decide it.
+    if (!one.record || one.record->record.state == Decision::open) continue;
+    const bool is_kept =
+        one.decision == Decision::committed && (one.changed || now_ms - one.record->modified_ms < options_.kept.ms());
+    if (is_kept || !one.branches.empty() || !std::ranges::all_of(one.record->record.members, &Member::ended)) {
+      if (one.changed) ledger_.save(*std::move(one.record));
+      continue;
+    }
+    auto history = History::read(client_, options_.directory, one.transaction, call);
+    const auto listed = history.and_then([&](History& read) { return read.add(one.decision, call); });
+    if (listed) {
+      ledger_.forget(*std::move(one.record));
+      continue;
+    }
+    report->troubles.push_back({.where = one.transaction, .why = words(listed.error())});
+    if (listed.error().code != chubby::CallCode::bad_argument) return;  // Each further call could time out too.
   }
 }
 

@@ -28,11 +28,9 @@ struct RecoveryOptions {
   Duration kept = Duration::seconds(3'600);
   // A connection that holds a branch in the way of its end is closed after so long.
   Duration patience = Duration::seconds(3);
-  // A round waits this long for a database to answer, and then continues without it.
+  // A database that has not answered after this time is reported. A round waits at most a second for it, and only once.
   Duration answer = Duration::seconds(1);
-  // A cell that comes back from a backup is ahead of all that it may have had by 2^22 epochs, which are the upper
-  // halves of its generations. An election takes up to 256.
-  uint64_t restore_leap = uint64_t{1} << 53;
+  uint64_t restore_leap = kRestoreLeap;
 };
 
 // What one round found. Texts are as the databases have them.
@@ -56,6 +54,8 @@ struct RecoveryReport {
   std::vector<std::string> open;  // transactions that their programs may still decide
   std::vector<Foreign> foreign;   // prepared by others, or for another cell
   std::vector<Trouble> troubles;
+  std::vector<Trouble> warnings;  // Database::replication_risk()
+  bool is_partial = false;        // A slow database has yet to answer, and its timeout has not passed.
 };
 
 class Recovery {
@@ -87,13 +87,16 @@ class Recovery {
   // open is to be aborted.
   chubby::Outcome<bool> judge(const Ledger::Names& names, Case& one, const blocking::CallOptions& call,
                               RecoveryReport* report);
+  // The outcome of a transaction without a record. Returns `open` if it cannot be known.
+  chubby::Outcome<Decision> recall(const std::string& transaction, const blocking::CallOptions& call) const;
   void end(const Ledger::Names& names, std::vector<Case>& cases, RecoveryReport* report);
   // Why a branch of this member that nobody sees may be prepared all the same. Empty: it has ended.
   std::string doubt(const Record& record, const Member& member) const;
-  void let_go(Case& one) const;
+  void let_go(std::vector<Case>& cases, const blocking::CallOptions& call, RecoveryReport* report) const;
   // Whether the cell has come back from a backup since databases know it by this name. Then it has another one now.
   chubby::Outcome<bool> look_for_restore(const Ledger::Names& names, const blocking::CallOptions& call);
 
+  const blocking::Client& client_;
   const std::shared_ptr<blocking::Core> core_;
   const Ledger ledger_;
   const RecoveryOptions options_;

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "client/blocking/errand.h"
+#include "client/blocking/txn/history.h"
 
 namespace conclave::txn {
 namespace {
@@ -27,22 +28,25 @@ std::string_view to_string(Outcome outcome) {
       return "aborted";
     case Outcome::undecided:
       return "undecided";
+    case Outcome::unknown:
+      return "unknown";
   }
   return "?";
 }
 
 Transaction::Transaction(const blocking::Client& client, Options options)
-    : ledger_(client, options.directory),
+    : client_(client),
+      ledger_(client, options.directory),
       options_(std::move(options)),
       core_(client.core()),
-      name_(random_digits(*core_, kTransactionDigits)) {}
+      name_(dated_name(random_digits(*core_, kRandomDigits), wall_clock_ms(*core_) / 1000)) {}
 
 Transaction::~Transaction() {
   roll_back();
 }
 
 Result<> Transaction::enlist(std::unique_ptr<Participant> participant) {
-  if (over_) return fail(ErrorKind::closed, "the transaction has already ended");
+  if (result_) return fail(ErrorKind::closed, "the transaction has already ended");
   if (parts_.size() == kBranchesMax) return fail(ErrorKind::limit, "too many databases in one transaction");
   if (cell_.empty()) {
     auto cell = ledger_.cell({.timeout = options_.timeout});
@@ -66,11 +70,13 @@ Result<> Transaction::enlist(std::unique_ptr<Participant> participant) {
 }
 
 // At all databases at once; those that have not answered by then are interrupted. Returns whether all did it.
-bool Transaction::each(Use use, Decision decision, Duration at_most) {
+// The calling thread runs `meanwhile` while the databases work.
+bool Transaction::each(Use use, Decision decision, Duration at_most, const std::function<void()>& meanwhile) {
   const Instant until = core_->now() + at_most;
   std::vector<blocking::Errand<Result<>>> errands;
   errands.reserve(parts_.size());
   for (Part& part : parts_) errands.emplace_back(core_, [&part, use, decision] { return use(part, decision); });
+  if (meanwhile) meanwhile();
   for (size_t i = 0; i < parts_.size(); ++i) {
     if (!errands[i].wait(until)) parts_[i].participant->interrupt();
   }
@@ -88,17 +94,24 @@ Duration Transaction::rest() const {
   return std::max(Duration(), deadline_ - core_->now());
 }
 
-// The steps of docs/internals/protocols/transactions.md, which are those of a coordinator of Paxos Commit (src/commit).
 Ended Transaction::commit() {
-  if (std::exchange(over_, true)) return {.outcome = Outcome::undecided, .why = "commit() was already called"};
+  if (!result_) result_ = run_protocol();
+  return *result_;
+}
+
+// The steps of docs/internals/protocols/transactions.md, which are those of a coordinator of Paxos Commit (src/commit).
+Ended Transaction::run_protocol() {
   if (parts_.empty()) return {.outcome = Outcome::committed, .everywhere = true};
   deadline_ = core_->now() + options_.timeout;
+  std::optional<History> history;
   Decision decision = Decision::aborted;  // unless there is a record and all have prepared
-  if (make_record() && prepare()) decision = decide();
-  const bool everywhere = decision != Decision::open && end(decision);
-  // What was aborted needs no record: a branch without one is rolled back.
-  if (entry_ && (everywhere || decision == Decision::aborted)) ledger_.forget(*std::move(entry_));
-  entry_.reset();
+  if (make_record() && prepare(&history)) decision = decide();
+  bool is_listed = false;
+  const auto list_commit = [&] {
+    is_listed = decision == Decision::committed && history->add(decision, {.timeout = options_.timeout});
+  };
+  const bool everywhere = decision != Decision::open && end(decision, list_commit);
+  leave_record(decision, /*is_needed=*/!everywhere || (decision == Decision::committed && !is_listed));
   if (!everywhere) let_go();
   return {.outcome = outcome_of(decision), .everywhere = everywhere, .why = why_};
 }
@@ -116,10 +129,22 @@ bool Transaction::make_record() {
   return true;
 }
 
-// Step 2. An answer that comes too late does not count.
-bool Transaction::prepare() {
-  const bool all = each([](Part& part, Decision) { return part.participant->prepare(); }, Decision::open, rest());
-  if (rest() > Duration()) return all;
+// Step 2. An answer that comes too late does not count. The history is read after the record was created, so either it
+// shows that settle() has aborted the transaction, or settle() finds the record.
+bool Transaction::prepare(std::optional<History>* history) {
+  const auto read_history = [&] {
+    auto read = History::read(client_, options_.directory, name_, {.timeout = rest()});
+    if (!read) {
+      why_ = words(read.error());
+    } else if (!read->allows_commit()) {
+      why_ = "settle() or recovery has already aborted the transaction";
+    } else {
+      *history = *std::move(read);
+    }
+  };
+  const bool all =
+      each([](Part& part, Decision) { return part.participant->prepare(); }, Decision::open, rest(), read_history);
+  if (rest() > Duration()) return all && history->has_value();
   if (why_.empty()) why_ = "the transaction timed out before all databases had prepared";
   return false;
 }
@@ -129,28 +154,43 @@ Decision Transaction::decide() {
   while (rest() > Duration()) {
     const auto decision = ledger_.decide(name_, *entry_, Decision::committed, {.timeout = rest()});
     if (decision) {
-      why_ = *decision == Decision::committed ? "" : "the transaction timed out, and another process aborted it";
+      why_.clear();
+      if (*decision == Decision::aborted) why_ = "the transaction timed out, and another process aborted it";
+      if (*decision == Decision::open) why_ = "another process has deleted the transaction's record";
       return *decision;
     }
     why_ = words(decision.error());
     core_->sleep(kPause);
     auto found = ledger_.find(name_, {.timeout = rest()});
     if (!found) continue;
-    if (!*found) return Decision::aborted;
-    *entry_ = *std::move(*found);
+    if (*found) {
+      *entry_ = *std::move(*found);
+    } else if (const auto history = History::read(client_, options_.directory, name_, {.timeout = rest()})) {
+      return history->outcome();
+    }
   }
   return Decision::open;
 }
 
 // Step 4
-bool Transaction::end(Decision decision) {
+bool Transaction::end(Decision decision, const std::function<void()>& meanwhile) {
   return each(
       [](Part& part, Decision how) {
         auto ended = part.participant->end(how);
         part.ended = ended.has_value();
         return ended;
       },
-      decision, options_.timeout);
+      decision, options_.timeout, meanwhile);
+}
+
+// Step 5. A record that stays shows recovery and the operator which databases may still hold a branch.
+void Transaction::leave_record(Decision decision, bool is_needed) {
+  std::optional<Ledger::Entry> entry = std::exchange(entry_, std::nullopt);
+  if (!entry) return;
+  if (!is_needed) return ledger_.forget(*std::move(entry));
+  if (decision != Decision::aborted) return;
+  entry->record.state = decision;  // Recovery need not wait for the timeout.
+  ledger_.save(*std::move(entry));
 }
 
 void Transaction::let_go() {
@@ -160,23 +200,10 @@ void Transaction::let_go() {
 }
 
 void Transaction::roll_back() {
-  if (std::exchange(over_, true) || parts_.empty()) return;
-  end(Decision::aborted);
+  if (result_) return;
+  why_ = "the program rolled the transaction back";
+  result_ = {.outcome = Outcome::aborted, .everywhere = end(Decision::aborted), .why = why_};
   let_go();
-}
-
-chubby::Outcome<Outcome> settle(const blocking::Client& client, std::string_view name, const Options& options,
-                                const blocking::CallOptions& call) {
-  if (!is_transaction_name(name)) {
-    return chubby::failed(chubby::CallCode::bad_argument, fmt::format("\"{}\" is not a valid transaction name", name));
-  }
-  const Ledger ledger(client, options.directory);
-  auto found = ledger.find(name, call);
-  if (!found) return std::unexpected(std::move(found.error()));
-  if (!*found) return Outcome::aborted;
-  const auto decision = ledger.decide(name, **found, Decision::aborted, call);
-  if (!decision) return std::unexpected(decision.error());
-  return outcome_of(*decision);
 }
 
 }  // namespace conclave::txn

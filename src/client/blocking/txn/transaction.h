@@ -10,6 +10,7 @@
 // What this program leaves unfinished `conclave txn recover` ends: let it run somewhere (recovery.h).
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -23,6 +24,8 @@
 
 namespace conclave::txn {
 
+class History;
+
 struct Options {
   // From the beginning of commit(). Then the transaction is aborted if it is not decided, by whoever asks first. For so
   // long a machine that is lost in between keeps rows locked.
@@ -34,6 +37,7 @@ enum class Outcome {
   committed,
   aborted,
   undecided,  // not known here, since the cell did not answer: settle() tells, as soon as it does
+  unknown,    // only from settle(): the cell no longer has the evidence, so check the databases
 };
 std::string_view to_string(Outcome outcome);
 
@@ -62,7 +66,8 @@ class Transaction {
   // database is not set up for this; then the connection is as it was. Or it is a copy of another one in the
   // transaction; then what the connection had begun is rolled back.
   [[nodiscard]] Result<> enlist(std::unique_ptr<Participant> participant);
-  // Once. Waits until the databases have answered, for at most twice the time-out.
+  // Waits until the databases have answered, for at most twice the time-out. After commit() or roll_back(), it returns
+  // the earlier result.
   [[nodiscard("check the result: the transaction may have been aborted")]] Ended commit();
   void roll_back();
 
@@ -73,14 +78,17 @@ class Transaction {
   };
   using Use = Result<> (*)(Part&, Decision decision);
 
+  Ended run_protocol();
   bool make_record();
-  bool prepare();
+  bool prepare(std::optional<History>* history);
   Decision decide();  // open: nobody knows
-  bool end(Decision decision);
-  bool each(Use use, Decision decision, Duration at_most);
+  bool end(Decision decision, const std::function<void()>& meanwhile = {});
+  bool each(Use use, Decision decision, Duration at_most, const std::function<void()>& meanwhile);
+  void leave_record(Decision decision, bool is_needed);
   void let_go();
   Duration rest() const;
 
+  const blocking::Client& client_;
   const Ledger ledger_;
   const Options options_;
   const std::shared_ptr<blocking::Core> core_;
@@ -91,12 +99,12 @@ class Transaction {
   std::optional<Ledger::Entry> entry_;
   Instant deadline_;
   std::string why_;
-  bool over_ = false;
+  std::optional<Ended> result_;
 };
 
-// What became of a transaction whose commit() said `undecided`. One that is still open is aborted by this call.
-// REQUIRES: it was an hour ago at most, and the cell has not come back from a backup since. Later its record may be
-// gone, as is that of one which has ended everywhere, and it counts as aborted.
+// Returns the outcome of a transaction, for example after commit() said `undecided` or its program crashed. A
+// transaction that is not yet decided is aborted by this call. More than an hour after the transaction began, or after
+// the cell was restored from a backup, the outcome may be `unknown`.
 [[nodiscard]] chubby::Outcome<Outcome> settle(const blocking::Client& client, std::string_view name,
                                               const Options& options = {}, const blocking::CallOptions& call = {});
 

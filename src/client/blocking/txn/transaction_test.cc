@@ -2,9 +2,7 @@
 
 #include <deque>
 
-#include "client/blocking/testing/staged.h"
-#include "client/blocking/txn/recovery.h"
-#include "client/blocking/txn/testing/fake_database.h"
+#include "client/blocking/txn/testing/two_stores.h"
 #include "commit/machine.h"
 
 namespace conclave::txn::transaction_test {
@@ -15,42 +13,7 @@ using testing::HasSubstr;
 using testing::IsEmpty;
 using testing::SizeIs;
 
-class TransactionTest : public blocking::StagedTest {
- protected:
-  // A transaction over both stores.
-  std::unique_ptr<Transaction> begin(Options options = {}) {
-    auto transaction = std::make_unique<Transaction>(*a, std::move(options));
-    for (FakeStore* store : {&alice, &bob}) {
-      const auto in = transaction->enlist(std::make_unique<FakeParticipant>(*store));
-      EXPECT_TRUE(in) << in.error().message;
-    }
-    return transaction;
-  }
-  std::unique_ptr<Recovery> recovery(const std::vector<FakeStore*>& stores, RecoveryOptions options = {}) {
-    std::vector<std::unique_ptr<Database>> databases;
-    databases.reserve(stores.size());
-    for (FakeStore* store : stores) databases.push_back(std::make_unique<FakeDatabase>(*store));
-    return std::make_unique<Recovery>(*b, std::move(databases), std::move(options));
-  }
-  static RecoveryReport round(const std::unique_ptr<Recovery>& recovery) {
-    auto report = recovery->round();
-    EXPECT_TRUE(report);
-    return report ? *std::move(report) : RecoveryReport();
-  }
-  std::vector<std::string> records() {
-    settle();
-    return Ledger(*b).list().value();
-  }
-  // How all that was prepared at a store has ended.
-  static std::vector<Decision> ends(const FakeStore& store) {
-    std::vector<Decision> states;
-    states.reserve(store.ended.size());
-    for (const auto& [name, state] : store.ended) states.push_back(state);
-    return states;
-  }
-
-  FakeStore alice{"alice"}, bob{"bob"};
-};
+using TransactionTest = TwoStoresTest;
 
 TEST_F(TransactionTest, AllCommit) {
   const Ended ended = begin()->commit();
@@ -114,7 +77,7 @@ TEST_F(TransactionTest, TheStepsAreThoseOfPaxosCommit) {
         {!alice_refuses, !bob_refuses}, somebody_aborts ? Outcome::aborted : Outcome::committed, {true, !bob_breaks});
     EXPECT_EQ(ended.outcome, expected.outcome);
     EXPECT_EQ(ended.everywhere, expected.everywhere);
-    EXPECT_EQ(records().size(), expected.outcome == Outcome::committed && !expected.everywhere ? 1u : 0u);
+    EXPECT_EQ(records().size(), expected.everywhere ? 0u : 1u);
     round(recovery({&alice, &bob}, {.kept = Duration()}));
     round(recovery({&alice, &bob}, {.kept = Duration()}));
   }
@@ -158,7 +121,10 @@ TEST_F(TransactionTest, WhoeverDecidesFirstIsRight) {
 
 TEST_F(TransactionTest, WithoutTheCellNothingIsDecidedAndOthersEndIt) {
   const auto transaction = begin({.timeout = Duration::millis(200)});
-  bob.on_prepare = [&] { on_loop([&] { fake_a->expire(); }); };
+  bob.on_prepare = [&] {
+    stage.sleep(Duration::millis(10));  // The program has read the history by then.
+    on_loop([&] { fake_a->expire(); });
+  };
   const Ended ended = transaction->commit();
   EXPECT_EQ(ended.outcome, Outcome::undecided);
   EXPECT_THAT(alice.prepared, SizeIs(1)) << "it keeps its promise";
@@ -200,8 +166,19 @@ TEST_F(TransactionTest, RollsBackWhatIsNotCommitted) {
   EXPECT_THAT(alice.prepared, IsEmpty());
   const auto transaction = begin();
   transaction->roll_back();
-  EXPECT_EQ(transaction->commit().outcome, Outcome::undecided);
+  EXPECT_EQ(transaction->commit().outcome, Outcome::aborted);
   EXPECT_THAT(records(), IsEmpty());
+}
+
+TEST_F(TransactionTest, ASecondCommitReturnsTheFirstResult) {
+  const auto committed = begin(), refused = begin();
+  ASSERT_EQ(committed->commit().outcome, Outcome::committed);
+  committed->roll_back();
+  EXPECT_EQ(committed->commit().outcome, Outcome::committed);
+  EXPECT_TRUE(committed->commit().everywhere);
+  bob.refuses = true;
+  ASSERT_EQ(refused->commit().outcome, Outcome::aborted);
+  EXPECT_EQ(refused->commit().why, "bob: refused");
 }
 
 TEST_F(TransactionTest, RecoveryWaitsForTheTimeOfAProgram) {
@@ -225,6 +202,21 @@ TEST_F(TransactionTest, RecoveryAbortsWhatIsOverdueOrHasNoRecord) {
   const RecoveryReport report = round(recovery({&alice}));
   EXPECT_THAT(report.ended, SizeIs(2));
   EXPECT_THAT(ends(alice), ElementsAre(Decision::aborted, Decision::aborted));
+  ASSERT_THAT(report.left, SizeIs(1));
+  EXPECT_EQ(report.left[0].database, "bob");
+  EXPECT_THAT(records(), ElementsAre(open)) << "bob was not given, and may hold a branch";
+  round(recovery({&bob}));
+  EXPECT_THAT(records(), IsEmpty());
+}
+
+TEST_F(TransactionTest, AnAbortKeepsItsRecordWhileABranchMayBePrepared) {
+  alice.refuses = bob.breaks_after_prepare = true;
+  const auto transaction = begin();
+  EXPECT_EQ(transaction->commit().outcome, Outcome::aborted);
+  round(recovery({&alice}));
+  EXPECT_THAT(records(), ElementsAre(transaction->name()));
+  round(recovery({&bob}));
+  EXPECT_THAT(ends(bob), ElementsAre(Decision::aborted));
   EXPECT_THAT(records(), IsEmpty());
 }
 
@@ -267,7 +259,8 @@ TEST_F(TransactionTest, NothingStaysPreparedForFiveSeconds) {
     report = round(service);
   }
   EXPECT_GE(waited(), Duration::millis(100)) << "its program has that time";
-  EXPECT_THAT(report.ended, SizeIs(1));
+  EXPECT_THAT(report.ended, SizeIs(2)) << "bob confirms that it has no branch";
+  EXPECT_THAT(ends(alice), ElementsAre(Decision::aborted));
 }
 
 // Most likely its program is at it: who reads the record then stands in its way.
@@ -297,6 +290,41 @@ TEST_F(TransactionTest, ADatabaseThatNeverAnswersHoldsUpNobody) {
   EXPECT_THAT(ends(alice), ElementsAre(Decision::aborted)) << "what it has told since then counts";
 }
 
+// A single run gives a database 30 s to answer.
+TEST_F(TransactionTest, AHungDatabaseDelaysOneRoundByASecond) {
+  bool answers = false;
+  alice.on_recovery = [&] { stage.give_way([&] { return answers; }); };
+  const std::string ours = Ledger(*a).cell().value();
+  bob.prepared = {name_of({.cell = ours, .transaction = std::string(kTransactionDigits, 'b'), .number = 1})};
+  const auto single = recovery({&alice, &bob}, {.answer = Duration::seconds(30)});
+  const Instant start = stage.now();
+  for (int i = 0; i < 5; ++i) {
+    const RecoveryReport report = round(single);
+    EXPECT_TRUE(report.is_partial);
+    EXPECT_THAT(report.troubles, IsEmpty());
+  }
+  EXPECT_THAT(ends(bob), ElementsAre(Decision::aborted));
+  EXPECT_LT(stage.now() - start, Duration::millis(1'100));
+  stage.sleep(Duration::seconds(30));
+  const RecoveryReport report = round(single);
+  EXPECT_FALSE(report.is_partial);
+  EXPECT_THAT(report.troubles, SizeIs(1));
+  answers = true;
+}
+
+TEST_F(TransactionTest, ADatabaseThatIsSlowerThanARoundStillConfirmsItsBranches) {
+  bob.breaks_after_prepare = true;
+  ASSERT_FALSE(begin()->commit().everywhere);
+  bob.on_recovery = bob.on_recovery_end = [&] { stage.sleep(Duration::seconds(2)); };
+  const auto single = recovery({&alice, &bob}, {.kept = Duration(), .answer = Duration::seconds(30)});
+  for (int i = 0; i < 40; ++i) {
+    EXPECT_THAT(round(single).troubles, IsEmpty());
+    stage.sleep(Duration::millis(200));
+  }
+  EXPECT_THAT(ends(bob), ElementsAre(Decision::committed));
+  EXPECT_THAT(records(), IsEmpty());
+}
+
 // It may have forgotten that something was committed. What it still knows holds.
 TEST_F(TransactionTest, WhatWasPreparedBeforeARestoreIsLeftToPeople) {
   const std::string former = Ledger(*a).cell().value();
@@ -309,7 +337,7 @@ TEST_F(TransactionTest, WhatWasPreparedBeforeARestoreIsLeftToPeople) {
   EXPECT_NE(Ledger(*a).cell().value(), former);
   // The backup had it as open.
   ASSERT_TRUE(Ledger(*a).create(forgotten, {.timeout = Duration(), .members = {{.database = "alice"}}}));
-  EXPECT_EQ(txn::settle(*b, forgotten).value(), Outcome::aborted);
+  EXPECT_EQ(txn::settle(*b, forgotten).value(), Outcome::unknown);
 
   const RecoveryReport report = round(recovery({&alice, &bob}));
   ASSERT_THAT(report.troubles, SizeIs(1));

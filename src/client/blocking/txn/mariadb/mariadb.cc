@@ -39,6 +39,9 @@ class MariadbParticipant final : public Participant {
       return std::unexpected(error_of(std::move(started.error())));
     }
     socket_.keep(static_cast<int>(mysql_get_socket(connection_)));
+    // After an automatic reconnect, the program's statements would run outside the transaction.
+    mysql_get_optionv(connection_, MYSQL_OPT_RECONNECT, &reconnects_);
+    set_reconnect(0);
     run_ = std::move(facts->run);
     return std::move(facts->name);
   }
@@ -56,17 +59,19 @@ class MariadbParticipant final : public Participant {
     const bool commits = decision == Decision::committed;
     if (!commits) (void)end_work();  // whatever it says: a deadlock may have ended the work before
     auto ended = ask(connection_, (commits ? "XA COMMIT " : "XA ROLLBACK ") + xid_of(branch_));
-    if (ended) {
-      release_lock();
-      return {};
-    }
+    if (ended) release_lock();
+    set_reconnect(reconnects_);
+    if (ended) return {};
     // What was not prepared ends with its connection, or has been rolled back already.
     const bool gone = ended.error().connection_lost() || ended.error().number == ER_XAER_NOTA;
     if (!commits && !may_be_prepared_ && gone) return {};
     return std::unexpected(error_of(std::move(ended.error())));
   }
 
-  void let_go() override { socket_.cut(); }
+  void let_go() override {
+    socket_.cut();
+    set_reconnect(reconnects_);
+  }
   void interrupt() override { socket_.cut(); }
 
  private:
@@ -78,8 +83,10 @@ class MariadbParticipant final : public Participant {
     return {};
   }
   void release_lock() { (void)ask(connection_, fmt::format("DO RELEASE_LOCK('{}')", name_of(branch_))); }
+  void set_reconnect(my_bool on) { mysql_optionsv(connection_, MYSQL_OPT_RECONNECT, &on); }
 
   MYSQL* const connection_;
+  my_bool reconnects_ = 0;  // as the program has set it
   std::string run_;
   Branch branch_;
   bool work_ended_ = false;
@@ -107,6 +114,20 @@ class MariadbDatabase final : public Database {
     return std::move(facts->name);
   }
   std::string run() const override { return run_; }
+
+  // Semi-synchronous replication becomes asynchronous after its timeout, which is 10 s by default.
+  std::string replication_risk() override {
+    const auto rows = ask(connection_.get(),
+                          "SELECT @@GLOBAL.rpl_semi_sync_master_enabled OR SUM(VARIABLE_NAME = 'SLAVES_CONNECTED' AND "
+                          "VARIABLE_VALUE <> '0'), SUM(VARIABLE_VALUE = 'ON') AND "
+                          "@@GLOBAL.rpl_semi_sync_master_wait_no_slave AND @@GLOBAL.rpl_semi_sync_master_timeout >= "
+                          "86400000 FROM information_schema.GLOBAL_STATUS WHERE VARIABLE_NAME IN ('SLAVES_CONNECTED', "
+                          "'RPL_SEMI_SYNC_MASTER_STATUS')");
+    if (!rows || rows->front()[0] != "1" || rows->front()[1] == "1") return {};
+    return "replication is asynchronous or can become so, and a failover can then lose this database's half of a "
+           "committed transaction: turn on rpl_semi_sync_master_enabled and rpl_semi_sync_master_wait_no_slave, and "
+           "set rpl_semi_sync_master_timeout to at least 86400000";
+  }
 
   // FORMAT='SQL' gives 'GLOBAL','BRANCH' as XA statements take them; ours need no hexadecimal digits.
   Result<std::vector<std::string>> prepared() override {

@@ -33,6 +33,14 @@ constexpr auto kBusyPause = std::chrono::milliseconds(10);
 constexpr std::chrono::seconds kPatience{10};
 constexpr int kVersionOfChain = 120'000;  // ROLLBACK AND CHAIN
 
+// The cast fails if the marker of the branch is gone, because the program has ended the transaction and begun another.
+// A session that does not wait for synchronous standbys must still wait for them when it prepares.
+constexpr std::string_view kBeforePrepare =
+    "SELECT CAST(CASE pg_catalog.current_setting('conclave.branch', true) WHEN '{}' THEN '0' "
+    "ELSE 'a COMMIT or ROLLBACK statement ended the enlisted transaction' END AS int), "
+    "CASE WHEN pg_catalog.current_setting('synchronous_commit') IN ('off', 'local') "
+    "THEN pg_catalog.set_config('synchronous_commit', 'on', true) END";
+
 struct Clear {
   void operator()(PGresult* result) const { PQclear(result); }
   void operator()(PGconn* connection) const { PQfinish(connection); }
@@ -175,7 +183,10 @@ class PostgresParticipant final : public Participant {
     // The transaction begins anew behind the question, so that it may still SET TRANSACTION.
     const bool idle = status == PQTRANS_IDLE;
     const bool anew = idle && PQserverVersion(connection_) >= kVersionOfChain;
-    auto facts = ask_server(connection_, idle ? "BEGIN; " : "", anew ? "; ROLLBACK AND CHAIN" : "");
+    marker_ = name_of(branch);
+    auto facts =
+        ask_server(connection_, idle ? "BEGIN; " : "",
+                   fmt::format("{}; SET LOCAL conclave.branch = '{}'", anew ? "; ROLLBACK AND CHAIN" : "", marker_));
     if (!facts) {
       if (idle) (void)ask(connection_, "ROLLBACK");
       return std::unexpected(std::move(facts.error()));
@@ -198,8 +209,8 @@ class PostgresParticipant final : public Participant {
     }
     may_be_prepared_ = true;
     auto answer =
-        ask(connection_, fmt::format("SET CONSTRAINTS ALL IMMEDIATE; SET LOCAL ROLE {}; PREPARE TRANSACTION '{}'",
-                                     quoted(connection_, role_), prepared_name_));
+        ask(connection_, fmt::format("SET CONSTRAINTS ALL IMMEDIATE; SET LOCAL ROLE {}; {}; PREPARE TRANSACTION '{}'",
+                                     quoted(connection_, role_), fmt::format(kBeforePrepare, marker_), prepared_name_));
     if (!answer) {
       // What the server refuses is rolled back (PREPARE TRANSACTION(7)).
       may_be_prepared_ = answer.error().state.empty();
@@ -246,6 +257,7 @@ class PostgresParticipant final : public Participant {
   PGconn* const connection_;
   std::string run_;
   std::string role_;
+  std::string marker_;
   std::string prepared_name_;
   bool may_be_prepared_ = false;
   Socket socket_;
@@ -266,6 +278,19 @@ class PostgresDatabase final : public Database {
   }
 
   std::string run() const override { return run_; }
+
+  // A slot stands for a standby that is disconnected at the moment. Logical replication has no failover.
+  std::string replication_risk() override {
+    const auto answer = ask(connection_.get(),
+                            "SELECT pg_catalog.current_setting('synchronous_standby_names') = '' AND (EXISTS (SELECT "
+                            "FROM pg_catalog.pg_replication_slots WHERE slot_type = 'physical') OR EXISTS (SELECT FROM "
+                            "pg_catalog.pg_stat_replication WHERE NOT EXISTS (SELECT FROM "
+                            "pg_catalog.pg_replication_slots WHERE active_pid = pid)))",
+                            kPatience);
+    if (!answer || *PQgetvalue(answer->get(), 0, 0) != 't') return {};
+    return "replication is asynchronous, so a failover can lose this database's half of a committed transaction: set "
+           "synchronous_standby_names";
+  }
 
   Result<std::vector<std::string>> prepared() override {
     auto answer = ask(connection_.get(),

@@ -27,6 +27,7 @@ struct FakeStore {
   std::set<std::string> held;             // by the connections that have prepared them, as MariaDB has it
   std::set<std::string> abandoned;        // by those connections
   std::function<void()> on_recovery;      // before it answers a recovery
+  std::function<void()> on_recovery_end;  // before it ends a branch for a recovery
   std::function<void()> on_prepare;       // when it has prepared
   bool refuses = false;                   // to prepare
   bool breaks_after_prepare = false;      // the connection
@@ -95,6 +96,7 @@ class FakeDatabase final : public Database {
     return store_.abandoned.contains(name_of(branch));
   }
   Result<bool> end(const Branch& branch, Decision decision, bool by_force) override {
+    if (store_.on_recovery_end) store_.on_recovery_end();
     const std::lock_guard lock(store_.mutex);
     const std::string name = name_of(branch);
     if (by_force) store_.held.erase(name);

@@ -1,0 +1,97 @@
+#include "client/blocking/txn/outcome_file.h"
+
+#include <algorithm>
+#include <fmt/format.h>
+#include <limits>
+
+#include "base/assert.h"
+#include "base/codec/text.h"
+#include "commit/names.h"
+
+namespace conclave::txn {
+namespace {
+
+using commit::Decision;
+
+constexpr std::string_view kFirstLine = "conclave transaction outcomes 1";
+constexpr std::string_view kDatedSuffix = "c0c1";
+constexpr size_t kTimeDigits = 8;
+constexpr size_t kFileDigits = 3;
+constexpr int64_t kTimeMaxS = std::numeric_limits<uint32_t>::max();
+
+static_assert(kRandomDigits + kTimeDigits + kDatedSuffix.size() == commit::kTransactionDigits);
+
+int64_t start_or_zero_s(std::string_view transaction) {
+  return start_time_s(transaction).value_or(0);
+}
+
+}  // namespace
+
+std::string dated_name(std::string_view random_digits, int64_t wall_s) {
+  CONCLAVE_ASSERT(random_digits.size() == kRandomDigits);
+  return fmt::format("{}{:08x}{}", random_digits, std::clamp<int64_t>(wall_s, 1, kTimeMaxS), kDatedSuffix);
+}
+
+std::optional<int64_t> start_time_s(std::string_view transaction) {
+  if (transaction.size() != commit::kTransactionDigits || !transaction.ends_with(kDatedSuffix)) return std::nullopt;
+  return parse_hex<uint32_t>(transaction.substr(kRandomDigits, kTimeDigits));
+}
+
+std::string OutcomeFile::name_for(std::string_view transaction) {
+  return fmt::format("{:0<{}}", transaction.substr(0, kFileDigits), commit::kTransactionDigits);
+}
+
+std::optional<OutcomeFile> OutcomeFile::parse(std::string_view text) {
+  const auto parse_line = [&](Decision decision, Line* line) {
+    std::string_view words = take_until('\n', &text);
+    if (take_until(' ', &words) != to_string(decision)) return false;
+    const auto horizon_s = parse_number<int64_t>(take_until(' ', &words), 0, kTimeMaxS);
+    line->horizon_s = horizon_s.value_or(0);
+    while (!words.empty()) {
+      if (line->names.emplace_back(take_until(' ', &words)).size() != commit::kTransactionDigits) return false;
+    }
+    return horizon_s.has_value();
+  };
+  OutcomeFile file;
+  const bool is_valid = take_until('\n', &text) == kFirstLine && parse_line(Decision::committed, &file.committed_) &&
+                        parse_line(Decision::aborted, &file.aborted_) && text.empty();
+  return is_valid ? std::optional(std::move(file)) : std::nullopt;
+}
+
+std::string OutcomeFile::to_text() const {
+  std::string text(kFirstLine);
+  const auto append = [&](Decision decision, const Line& line) {
+    text += fmt::format("\n{} {}", to_string(decision), line.horizon_s);
+    for (const std::string& name : line.names) text.append(1, ' ').append(name);
+  };
+  append(Decision::committed, committed_);
+  append(Decision::aborted, aborted_);
+  return text + '\n';
+}
+
+Decision OutcomeFile::find(std::string_view transaction) const {
+  if (std::ranges::contains(committed_.names, transaction)) return Decision::committed;
+  return std::ranges::contains(aborted_.names, transaction) ? Decision::aborted : Decision::open;
+}
+
+bool OutcomeFile::may_have_dropped(std::string_view transaction, Decision decision) const {
+  return start_or_zero_s(transaction) <= (decision == Decision::committed ? committed_ : aborted_).horizon_s;
+}
+
+bool OutcomeFile::add(std::string_view transaction, Decision decision) {
+  CONCLAVE_ASSERT(decision != Decision::open);
+  const Decision listed = find(transaction);
+  if (listed == decision || listed == Decision::committed) return false;
+  std::erase(aborted_.names, transaction);
+  const bool commits = decision == Decision::committed;
+  Line& line = commits ? committed_ : aborted_;
+  line.names.emplace_back(transaction);
+  if (line.names.size() > (commits ? kCommittedMax : kAbortedMax)) {
+    const auto oldest = std::ranges::min_element(line.names, {}, start_or_zero_s);
+    line.horizon_s = std::max(line.horizon_s, start_or_zero_s(*oldest));
+    line.names.erase(oldest);
+  }
+  return true;
+}
+
+}  // namespace conclave::txn

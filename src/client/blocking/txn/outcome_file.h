@@ -1,0 +1,56 @@
+// The outcomes of finished transactions, as one file of the cell lists them. A transaction's name selects one of 4,096
+// such files, and each file has a size limit, so the space is bounded without any process that cleans up. Pure.
+//
+//   conclave transaction outcomes 1
+//   committed 1799436000 3f9a0c11d2e46b41486fc0c1 3f9b7e05aa106b414871c0c1
+//   aborted 0
+//
+// Each line has a horizon and then names. A full line drops the transaction that began first. The horizon is the latest
+// start time that the line has dropped, so the line is complete for transactions that began later.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "commit/decision.h"
+
+namespace conclave::txn {
+
+// A transaction's name has 12 random digits, its start time in seconds since 1970 (8 digits), and a fixed suffix.
+inline constexpr size_t kRandomDigits = 12;
+std::string dated_name(std::string_view random_digits, int64_t wall_s);
+// Programs of release 0.3.0 and earlier draw all 24 digits at random, and do not list their commits.
+std::optional<int64_t> start_time_s(std::string_view transaction);
+
+class OutcomeFile {
+ public:
+  static constexpr size_t kCommittedMax = 256;
+  static constexpr size_t kAbortedMax = 64;
+
+  // The name and the first words of the file are those of a record, so that the master lets no client cache it.
+  static std::string name_for(std::string_view transaction);
+  static std::optional<OutcomeFile> parse(std::string_view text);
+  std::string to_text() const;
+
+  // Returns `open` if the transaction is not listed.
+  commit::Decision find(std::string_view transaction) const;
+  // Whether the file may once have listed the transaction with this outcome, and has dropped it.
+  bool may_have_dropped(std::string_view transaction, commit::Decision decision) const;
+  // Returns whether the file changed. A commit replaces an abort, which settle() may have listed too late.
+  bool add(std::string_view transaction, commit::Decision decision);
+
+ private:
+  struct Line {
+    int64_t horizon_s = 0;
+    std::vector<std::string> names;
+  };
+
+  Line committed_;
+  Line aborted_;
+};
+
+}  // namespace conclave::txn

@@ -1,0 +1,67 @@
+// settle() of transaction.h. docs/internals/protocols/transactions.md explains why its verdicts are safe.
+#include <fmt/format.h>
+#include <optional>
+#include <utility>
+
+#include "client/blocking/txn/history.h"
+#include "client/blocking/txn/transaction.h"
+
+namespace conclave::txn {
+namespace {
+
+constexpr int64_t kClockSkewS = 60;  // allowed between a program and the cell
+
+struct Verdict {
+  Decision decision = Decision::open;
+  uint64_t generation = 0;  // of the file that holds it
+};
+
+// Aborts the transaction unless it is decided. Without a record, its program may yet call commit(), so the abort is
+// listed in the history first. It holds if the record is still missing afterwards, and no commit has replaced it.
+chubby::Outcome<Verdict> abort_if_undecided(const blocking::Client& client, const std::string& directory,
+                                            std::string_view name, bool is_directory_used,
+                                            const blocking::CallOptions& call) {
+  const Ledger ledger(client, directory);
+  for (bool is_fenced = false;; is_fenced = true) {
+    auto found = ledger.find(name, call);
+    if (!found) return std::unexpected(std::move(found.error()));
+    if (*found) {
+      const auto decision = ledger.decide(name, **found, Decision::aborted, call);
+      if (!decision) return std::unexpected(decision.error());
+      if ((*found)->record.state != Decision::open) return Verdict{*decision, (*found)->generation};
+    }
+    if (!is_directory_used) return Verdict();
+    auto history = History::read(client, directory, name, call);
+    if (!history) return std::unexpected(std::move(history.error()));
+    const Decision outcome = history->outcome();
+    if (outcome != Decision::aborted || is_fenced) return Verdict{outcome, history->generation()};
+    if (auto added = history->add(Decision::aborted, call); !added) return std::unexpected(std::move(added.error()));
+  }
+}
+
+// A cell that was restored from a backup, or filled by an import, lacks the commits since the copy was made.
+bool may_lack_commit(const Ledger::Names& names, std::string_view name, const Verdict& verdict) {
+  if (verdict.generation >= names.generation + kRestoreLeap) return true;  // Recovery has not noticed the restore yet.
+  const std::optional<int64_t> start_s = start_time_s(name);
+  const int64_t named_s = names.modified_ms / 1000;
+  if (names.former.empty()) return start_s && *start_s + kClockSkewS < named_s;
+  return !start_s || *start_s - kClockSkewS <= named_s;
+}
+
+}  // namespace
+
+chubby::Outcome<Outcome> settle(const blocking::Client& client, std::string_view name, const Options& options,
+                                const blocking::CallOptions& call) {
+  if (!is_transaction_name(name)) {
+    return chubby::failed(chubby::CallCode::bad_argument, fmt::format("\"{}\" is not a valid transaction name", name));
+  }
+  const auto names = Ledger(client, options.directory).find_names(call);
+  if (!names) return std::unexpected(names.error());
+  const auto verdict = abort_if_undecided(client, options.directory, name, names->has_value(), call);
+  if (!verdict) return std::unexpected(verdict.error());
+  if (verdict->decision == Decision::committed) return Outcome::committed;
+  const bool is_certain = verdict->decision == Decision::aborted && *names && !may_lack_commit(**names, name, *verdict);
+  return is_certain ? Outcome::aborted : Outcome::unknown;
+}
+
+}  // namespace conclave::txn
