@@ -54,6 +54,7 @@ class Node(Protocol):
     """An open file or directory."""
 
     first_generation: int  # of the contents with which it was created
+    modified_ms: int  # of the contents when it was opened, by the wall clock of a master
     was_created: bool
     is_ephemeral: bool
     lost: Signal  # It is set before another client can get the lock that this node has acquired.

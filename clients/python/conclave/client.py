@@ -15,7 +15,7 @@ from .lock import Lock
 from .locks import Locks
 from .login import Password
 from .txn import DIRECTORY, TIMEOUT_S, Outcome, Transaction
-from .txn.ledger import settle
+from .txn.settling import settle
 from .waiting import run
 from .watch import ValueWatch, Watch, start_watch
 
@@ -122,9 +122,9 @@ class Client:
         return Transaction(self, timeout_s=timeout_s, directory=directory)
 
     def settle(self, transaction: str, *, directory: str = DIRECTORY, timeout_s: Optional[float] = None) -> Outcome:
-        """Returns the outcome of a transaction whose commit ended as UNDECIDED, and aborts it if it is still open.
+        """Returns the outcome of a transaction, and aborts the transaction if it is not yet decided.
 
-        Ask within an hour. A transaction without a record counts as aborted, and a completed commit deletes its record.
+        More than an hour after the transaction began, or after the cell was restored, the outcome may be UNKNOWN.
         """
         until_s = self._backend.deadline(timeout_s)
         try:

@@ -15,6 +15,7 @@ class GatewayNode:
     def __init__(self, backend: "Gateway", handle: Handle, stat: Any) -> None:
         self.handle: Any = handle
         self.first_generation: int = stat.instance
+        self.modified_ms: int = stat.modified_ms
         self.was_created = handle.created
         self.is_ephemeral: bool = stat.ephemeral
         self.lost = Signal()

@@ -24,7 +24,7 @@ from .login import credentials_of
 from .numbers import CallNumbers
 from .stream import GatewayUnreachable, Stream, open_channel
 from .txn import DIRECTORY, TIMEOUT_S, Outcome, Transaction
-from .txn.ledger import settle
+from .txn.settling import settle
 from .v1 import lock_service_pb2 as pb
 from .v1 import lock_service_pb2_grpc as rpc
 from .waiting import Signal, deadline_after, run, wait_for_any
@@ -186,7 +186,7 @@ class Session:
 
     def settle(self, transaction: str, *, directory: str = DIRECTORY) -> Outcome:
         """What became of a transaction that was undecided, or whose program was lost: COMMITTED or ABORTED. One that
-        nobody has decided is aborted by this call. Ask within an hour: later it may count as aborted. When this session
+        nobody has decided is aborted by this call. Ask within an hour: later it may be UNKNOWN. When this session
         is lost, with its gateway say, another one asks."""
         try:
             return settle(self, transaction, directory)

@@ -1,5 +1,6 @@
 """For tests without a cell and without databases: files in memory, and participants that note what became of them."""
 import dataclasses
+import zlib
 from typing import Callable, Dict, List, Optional, Set
 
 import conclave
@@ -39,6 +40,8 @@ class FakeCell:
 
 
 class FakeNode:
+    modified_ms = 0
+
     def __init__(self, cell: FakeCell, name: str, is_readable: bool) -> None:
         self.cell, self.name, self.is_readable = cell, name, is_readable
         self.lost = Signal()
@@ -49,7 +52,7 @@ class FakeNode:
         """Another text is another generation."""
         if self.name not in self.cell.files or self not in self.cell.nodes:
             raise refusal("HANDLE_INVALID")
-        return File(self.cell.files[self.name].encode(), hash(self.cell.files[self.name]))
+        return File(self.cell.files[self.name].encode(), zlib.crc32(self.cell.files[self.name].encode()))
 
     async def read(self, _: object) -> File:
         self.cell.before("GetContents")

@@ -1,6 +1,7 @@
 """Transactions without a cell and without databases. tests/system/txn_python_test.py has both."""
 import concurrent.futures
 import threading
+import time
 import types
 import unittest
 from typing import Any, List
@@ -9,8 +10,9 @@ from unittest import mock
 import built  # noqa: F401
 from conclave import txn
 from conclave.txn import record
-from conclave.txn.ledger import settle
+from conclave.txn.history import History
 from conclave.txn.record import Outcome
+from conclave.txn.settling import settle
 
 from fakes import FakeBank, FakeCell, refusal
 
@@ -43,7 +45,7 @@ class TransactionTest(unittest.TestCase):
         return transaction
 
     def records(self) -> List[str]:
-        return [name for name in self.cell.files if name not in ("/txn", "/txn/cell")]
+        return [name for name in self.cell.files if record.TRANSACTION_NAME.fullmatch(name[len("/txn/"):])]
 
     def test_all_commit_and_the_record_is_as_the_protocol_has_it(self) -> None:
         transaction = self.begin(2.5)
@@ -90,6 +92,73 @@ class TransactionTest(unittest.TestCase):
         self.alice.on_prepare = lambda: self.cell.files.pop(f"/txn/{transaction.name}")
         self.assertEqual(transaction.commit().outcome, Outcome.ABORTED)
         self.assertEqual(settle(self.cell, transaction.name), Outcome.ABORTED)
+
+    def crowd_out(self, name: str, outcome: Outcome) -> None:
+        """Lists later transactions in the same file until it has dropped this one."""
+        for number in range(256):
+            other = f"{name[:3]}{number:09x}{record.start_time_s(name) + 1:08x}c0c1"
+            with History(self.other, "/txn", other, None) as history:
+                history.add(outcome, None)
+
+    def test_a_commit_is_remembered_until_it_is_dropped(self) -> None:
+        transaction = self.begin()
+        transaction.commit()
+        self.assertEqual(self.records(), [])
+        self.assertEqual(settle(self.other, transaction.name), Outcome.COMMITTED)
+        self.crowd_out(transaction.name, Outcome.COMMITTED)
+        self.assertEqual(settle(self.other, transaction.name), Outcome.UNKNOWN)
+
+    def test_the_history_has_the_format_of_the_cpp_client(self) -> None:
+        first = History(self.cell, "/txn", "3f9a0c11d2e46b41486fc0c1", None)
+        second = History(self.other, "/txn", "3f9b7e05aa1000000005c0c1", None)
+        first.add(Outcome.ABORTED, None)
+        second.add(Outcome.ABORTED, None)  # It has to read the file again.
+        first.add(Outcome.COMMITTED, None)
+        first.add(Outcome.ABORTED, None)
+        self.assertEqual(self.cell.files["/txn/outcomes/3f9000000000000000000000"], "conclave transaction outcomes 1\n"
+                         "committed 0 3f9a0c11d2e46b41486fc0c1\naborted 0 3f9b7e05aa1000000005c0c1\n")
+
+    def test_a_commit_that_cannot_be_listed_keeps_its_record(self) -> None:
+        transaction = self.begin()
+
+        def fail_after_the_decision(method: str) -> None:
+            if method == "SetContents" and "committed" in self.cell.files[f"/txn/{transaction.name}"]:
+                raise TimeoutError("in jeopardy")
+        self.cell.before = fail_after_the_decision
+        self.assertEqual(transaction.commit(), txn.Ended(Outcome.COMMITTED, True))
+        self.assertEqual(settle(self.other, transaction.name), Outcome.COMMITTED)
+
+    def test_a_transaction_that_was_called_aborted_cannot_commit_later(self) -> None:
+        for is_dropped in False, True:
+            transaction = self.begin()
+            self.assertEqual(settle(self.other, transaction.name), Outcome.ABORTED)
+            if is_dropped:
+                self.crowd_out(transaction.name, Outcome.ABORTED)
+            self.assertEqual(transaction.commit().outcome, Outcome.ABORTED)
+        self.assertEqual(self.alice.steps, ["prepared", "rolled back"] * 2)
+
+    def test_a_commit_that_overtakes_settle_is_reported(self) -> None:
+        transaction = self.begin()
+        self.other.before = lambda method: method == "SetContents" and not self.alice.steps and transaction.commit()
+        self.assertEqual(settle(self.other, transaction.name), Outcome.COMMITTED)
+
+    def test_without_evidence_the_outcome_is_unknown(self) -> None:
+        transaction = self.begin()
+        transaction.roll_back()
+        name = transaction.name
+        self.assertEqual(settle(self.other, "a" * 24), Outcome.UNKNOWN, "a name of release 0.3.0")
+        self.assertEqual(settle(self.other, name, "/mistyped"), Outcome.UNKNOWN)
+        with mock.patch("time.time", return_value=time.time() + 3_601):
+            self.assertEqual(settle(self.other, name), Outcome.UNKNOWN)
+        self.assertEqual(settle(self.other, name), Outcome.ABORTED)
+
+    def test_an_abort_keeps_its_record_while_a_branch_may_be_prepared(self) -> None:
+        def lose() -> None:
+            raise ConnectionError("the server is gone")
+        self.bob.on_prepare = self.bob.on_end = lose
+        transaction = self.begin()
+        self.assertEqual(transaction.commit().outcome, Outcome.ABORTED)
+        self.assertEqual(record.state_in(self.cell.files[f"/txn/{transaction.name}"]), "aborted")
 
     def test_without_an_answer_of_the_cell_nothing_ends(self) -> None:
         for error in (TimeoutError("in jeopardy"), refusal("SESSION_EXPIRED")):

@@ -80,7 +80,7 @@ class DirectNode:
     handle: Any = None
 
     def __init__(self, driver: Driver, name: str, handle: Handle, stands_by: bool) -> None:
-        self.first_generation = 0
+        self.first_generation = self.modified_ms = 0
         self.is_directory = self.is_ephemeral = self.was_created = False
         self.lost = handle.lost
         self._driver = driver
@@ -246,6 +246,7 @@ class Cell:
                 opened = (await ask(driver, name, call, until_s)).opened
                 node.first_generation, node.was_created = opened.stat.instance, opened.created
                 node.is_directory, node.is_ephemeral = opened.stat.directory, opened.stat.ephemeral
+                node.modified_ms = opened.stat.modified_ms
                 return node
             except BaseException as error:
                 node.close()

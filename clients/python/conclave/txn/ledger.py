@@ -7,7 +7,8 @@ from ..backend import Creation, HasBackend, Node, Opening
 from ..errors import CallError, Code
 from ..paths import open_with_parents
 from ..waiting import run
-from .record import (CELL_NAMES, DIRECTORY, TRANSACTION_NAME, Outcome, decided, draw_cell_name, record_of, state_in)
+from .history import History
+from .record import CELL_NAMES, DIRECTORY, Outcome, decided, draw_cell_name, record_of, state_in
 
 GONE = frozenset({Code.NO_NODE, Code.HANDLE_INVALID})
 # Somebody else has written first, or it is not known who: what is there now tells.
@@ -56,21 +57,26 @@ class Ledger:
             raise
 
     def decide(self, transaction: str, entry: Entry, outcome: Outcome, until_s: Optional[float] = None) -> Outcome:
-        """Writes it unless something is written: the first one counts. Returns what the record says; one that is gone
-        was aborted."""
+        """Writes it unless something is written: the first one counts. Returns what the record says. If the record is
+        gone, returns the outcome that the cell remembers, which may be UNKNOWN."""
         while state_in(entry.text) == "open":
             try:
-                run(entry.node.write(decided(entry.text, outcome).encode(), entry.generation, until_s))
+                text = decided(entry.text, outcome)
+                entry.text, entry.generation = text, run(entry.node.write(text.encode(), entry.generation, until_s))
                 return outcome
             except CallError as error:
                 if error.code not in LOOK_AGAIN:
                     raise
             now = self.find(transaction, until_s)
             if now is None:
-                return Outcome.ABORTED
+                with self.history(transaction, until_s) as history:
+                    return history.outcome()
             entry.node.close()
             entry.node, entry.text, entry.generation = now.node, now.text, now.generation
         return Outcome(state_in(entry.text))
+
+    def history(self, transaction: str, until_s: Optional[float]) -> History:
+        return History(self._backend, self._directory, transaction, until_s)
 
     def leave(self, entry: Entry, until_s: float, *, forget: bool) -> None:
         """Nobody waits for what fails here: recovery removes what is left."""
@@ -89,18 +95,3 @@ class Ledger:
             node.close()
             raise
         return Entry(node, file.contents.decode(errors="replace"), file.generation)
-
-
-def settle(session: HasBackend, name: str, directory: str = DIRECTORY, until_s: Optional[float] = None) -> Outcome:
-    """REQUIRES: the commit() of this transaction was called, an hour ago at most, and the cell has not come back from a
-    backup since. Later its record may be gone, and it counts as aborted."""
-    if not TRANSACTION_NAME.fullmatch(name):
-        raise ValueError(f"{name!r} is not the name of a transaction")
-    ledger = Ledger(session, directory)
-    entry = ledger.find(name, until_s)
-    if entry is None:
-        return Outcome.ABORTED
-    try:
-        return ledger.decide(name, entry, Outcome.ABORTED, until_s)
-    finally:
-        entry.node.close()

@@ -4,7 +4,7 @@ import contextlib
 import socket
 from typing import Any, Mapping, Tuple
 
-from .record import Branch
+from .record import Branch, Outcome
 
 
 class NotSetUp(Exception):
@@ -26,6 +26,10 @@ class Participant(abc.ABC):
         """From now on what is done on the connection belongs to the branch. Returns the database's name: the same by
         every connection to it, and nothing else has it. If it raises, the connection is as it was."""
 
+    def flush(self) -> None:
+        """Sends changes that the program has buffered. It runs first in commit(), on the program's thread. If it
+        raises, the transaction is rolled back."""
+
     @abc.abstractmethod
     def prepare(self) -> None:
         """Promises to commit. If it raises, the branch may be prepared all the same."""
@@ -37,6 +41,10 @@ class Participant(abc.ABC):
 
     def let_go(self) -> None:
         """The branch has not ended, and others are to end it: nothing of this connection may stand in their way."""
+
+    def release(self, outcome: Outcome, is_usable: bool) -> None:
+        """Gives the connection back to the program. It runs last, on the program's thread. `is_usable` is false if the
+        branch could not be ended on the connection."""
 
     @abc.abstractmethod
     def interrupt(self) -> None:
@@ -59,9 +67,10 @@ class Wire:
         self._socket.close()
 
 
-def ask(connection: Any, sql: str) -> Tuple[Any, ...]:
-    """The first row of the answer, whatever kind of rows the program has its connection make."""
-    with contextlib.closing(connection.cursor()) as cursor:
-        cursor.execute(sql)
+def ask(cursor: Any, sql: str, **options: Any) -> Tuple[Any, ...]:
+    """Returns the first row of the answer, with text as str, and closes the cursor."""
+    with contextlib.closing(cursor):
+        cursor.execute(sql, **options)
         row = cursor.fetchone() if cursor.description else ()
-    return tuple(row.values() if isinstance(row, Mapping) else row)
+    values = row.values() if isinstance(row, Mapping) else row
+    return tuple(value.decode(errors="replace") if isinstance(value, bytes) else value for value in values)

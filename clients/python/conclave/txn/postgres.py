@@ -1,10 +1,12 @@
 """PostgreSQL in transactions over several databases, by psycopg2 or psycopg."""
 import contextlib
+import inspect
 import time
-from typing import Any
+from typing import Any, Tuple
 
+from .orm import adapt
 from .participant import NotSetUp, Participant, Wire, ask
-from .record import Branch
+from .record import Branch, Outcome
 
 IN_TRANSACTION = 2  # PQTRANS_INTRANS: a transaction of which no statement has failed
 
@@ -15,10 +17,18 @@ DENIED = "42501"            # another role has prepared it
 BUSY_TRIES, BUSY_PAUSE_S = 100, 0.01
 VERSION_OF_CHAIN = 120_000  # ROLLBACK AND CHAIN
 
+# The cast fails if the marker of the branch is gone, because the program has ended the transaction and begun another.
+# A session that does not wait for synchronous standbys must still wait for them when it prepares.
+BEFORE_PREPARE = ("SELECT CAST(CASE pg_catalog.current_setting('conclave.branch', true) WHEN '{}' THEN '0' "
+                  "ELSE 'a COMMIT or ROLLBACK statement ended the enlisted transaction' END AS int), "
+                  "CASE WHEN pg_catalog.current_setting('synchronous_commit') IN ('off', 'local') "
+                  "THEN pg_catalog.set_config('synchronous_commit', 'on', true) END")
+
 
 def postgres(connection: Any) -> Participant:
-    """`connection` is not in autocommit mode, and has begun nothing since its last commit() or rollback()."""
-    return _Postgres(connection)
+    """Takes a connection of psycopg2 or psycopg, or a Connection or Session of SQLAlchemy that uses one. The connection
+    must have begun nothing since its last commit() or rollback()."""
+    return adapt(connection, _Postgres)
 
 
 class _Postgres(Participant):
@@ -32,29 +42,41 @@ class _Postgres(Participant):
         self._role = "none"  # of the session
         self._begun = False  # as far as the driver knows
         self._may_be_prepared = False
+        self._had_autocommit = False
 
     def begin(self, branch: Branch) -> str:
         connection = self._connection
+        if not hasattr(connection, "tpc_begin") or inspect.iscoroutinefunction(connection.tpc_begin):
+            raise TypeError(f"txn.postgres() needs a synchronous connection of psycopg2 or psycopg, not "
+                            f"{type(connection).__name__}")
+        self._check_pipeline()
         self._wire = Wire(connection.fileno())
-        connection.tpc_begin(branch.name)
-        self._begun = True
+        if connection.autocommit:
+            connection.autocommit = False
+            self._had_autocommit = True
         try:
-            system, database, process, prepared_max, self.run, self._role = ask(
-                connection, "SELECT system_identifier, pg_catalog.current_database(), pg_catalog.pg_backend_pid(), "
-                "pg_catalog.current_setting('max_prepared_transactions'), "
+            connection.tpc_begin(branch.name)
+            self._begun = True
+            system, database, process, prepared_max, self.run, self._role = self._ask(
+                "SELECT system_identifier::text, pg_catalog.current_database(), pg_catalog.pg_backend_pid()::text, "
+                "pg_catalog.current_setting('max_prepared_transactions') AS prepared_max, "
                 "(pg_catalog.date_part('epoch', pg_catalog.pg_postmaster_start_time()) * 1000000)::bigint::text, "
                 "pg_catalog.current_setting('role') FROM pg_catalog.pg_control_system()")
             if prepared_max == "0":
                 raise NotSetUp(f"PostgreSQL database {database} cannot join the transaction: "
                                "max_prepared_transactions is 0; set it to at least max_connections in "
                                "postgresql.conf, on the standbys first, and restart each server")
-            if connection.info.server_version >= VERSION_OF_CHAIN:
-                ask(connection, "ROLLBACK AND CHAIN")  # so that the program may still SET TRANSACTION
+            self._name = f"{branch.name}@{process}"  # recovery looks whether the connection is still there
+            can_chain = connection.info.server_version >= VERSION_OF_CHAIN  # The program may still SET TRANSACTION.
+            self._ask(f"{'ROLLBACK AND CHAIN; ' if can_chain else ''}SET LOCAL conclave.branch = '{self._name}'")
         except BaseException:
             self._leave()
+            self.release(Outcome.ABORTED, True)
             raise
-        self._name = f"{branch.name}@{process}"  # recovery looks whether the connection is still there
         return f"postgres {system}/{database}"
+
+    def flush(self) -> None:
+        self._check_pipeline()
 
     def prepare(self) -> None:
         """Only the role that prepares may end it (LockGXact() again). One that the transaction has taken for itself is
@@ -63,8 +85,8 @@ class _Postgres(Participant):
         if self._connection.info.transaction_status != IN_TRANSACTION:
             raise RuntimeError("an earlier statement failed or ended the transaction")
         self._may_be_prepared = True
-        ask(self._connection, f"SET CONSTRAINTS ALL IMMEDIATE; SET LOCAL ROLE {quoted(self._role)}; "
-                              f"PREPARE TRANSACTION '{self._name}'; BEGIN")
+        self._ask(f"SET CONSTRAINTS ALL IMMEDIATE; SET LOCAL ROLE {quoted(self._role)}; "
+                  f"{BEFORE_PREPARE.format(self._name)}; PREPARE TRANSACTION '{self._name}'; BEGIN")
         self._leave()  # what was just begun: the driver may be used again
 
     def end(self, commit: bool) -> None:
@@ -95,13 +117,28 @@ class _Postgres(Participant):
             time.sleep(BUSY_PAUSE_S)
         raise TimeoutError("another connection is committing or rolling back the prepared transaction")
 
+    def release(self, outcome: Outcome, is_usable: bool) -> None:
+        if self._had_autocommit:
+            with contextlib.suppress(self._connection.Error):  # The connection may be closed.
+                self._connection.autocommit = True
+
     def interrupt(self) -> None:
         self._wire.cut()
 
+    def _ask(self, sql: str) -> Tuple[Any, ...]:
+        """psycopg must not prepare these statements, and must return tuples whatever the program's row factory is."""
+        if not hasattr(self._connection, "row_factory"):
+            return ask(self._connection.cursor(), sql)
+        return ask(self._connection.cursor(row_factory=lambda _: tuple), sql, prepare=False)
+
+    def _check_pipeline(self) -> None:
+        if getattr(self._connection.info, "pipeline_status", 0):
+            raise RuntimeError("the connection is in pipeline mode: leave it before enlist() and commit()")
+
     def _take_role(self, role: str) -> str:
         """Returns the one before."""
-        before, = ask(self._connection, "SELECT pg_catalog.current_setting('role')")
-        ask(self._connection, f"SET ROLE {quoted(role)}")
+        before, = self._ask("SELECT pg_catalog.current_setting('role')")
+        self._ask(f"SET ROLE {quoted(role)}")
         self._connection.commit()
         return before
 

@@ -3,6 +3,7 @@ import dataclasses
 import enum
 import re
 import secrets
+import time
 from typing import Iterable
 
 DIRECTORY = "/txn"
@@ -10,6 +11,7 @@ BRANCHES_MAX = 63
 TIMEOUT_S = 3.0
 CELL_NAMES = re.compile(r"([0-9a-f]{12})( [0-9a-f]{12})*")  # now, and before it came back from a backup
 TRANSACTION_NAME = re.compile(r"[0-9a-f]{24}")
+DATED_SUFFIX = "c0c1"
 BEGINS = "conclave transaction 1\nstate "
 
 
@@ -17,6 +19,7 @@ class Outcome(enum.Enum):
     COMMITTED = "committed"
     ABORTED = "aborted"
     UNDECIDED = "undecided"  # not known here, since the cell did not answer: Session.settle() tells, as soon as it does
+    UNKNOWN = "unknown"  # only from settle(): the cell no longer has the evidence, so check the databases
 
 
 @dataclasses.dataclass(frozen=True)
@@ -41,7 +44,13 @@ def draw_cell_name() -> str:
 
 
 def draw_transaction_name() -> str:
-    return secrets.token_hex(12)
+    """Returns 12 random digits, the time in seconds since 1970, and a fixed suffix."""
+    return f"{secrets.token_hex(6)}{min(max(int(time.time()), 1), 0xffffffff):08x}{DATED_SUFFIX}"
+
+
+def start_time_s(transaction: str) -> int:
+    """Returns 0 for the names of release 0.3.0 and earlier, which are all random."""
+    return int(transaction[12:20], 16) if transaction.endswith(DATED_SUFFIX) else 0
 
 
 def record_of(databases: Iterable[str], timeout_s: float) -> str:

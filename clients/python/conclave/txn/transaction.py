@@ -1,7 +1,8 @@
 """One transaction over several databases: two-phase commit, whose decision lies in the cell."""
 import concurrent.futures
+import contextlib
 import dataclasses
-from typing import Callable, List, Optional
+from typing import Callable, Iterator, List, Optional
 
 from ..backend import HasBackend
 from ..clock import now_s
@@ -31,7 +32,7 @@ class NotCommitted(Exception):
 
 
 class _Refused(Exception):
-    """Something went wrong at a database."""
+    """Something went wrong at a database, or another process has interfered."""
 
 
 @dataclasses.dataclass
@@ -75,6 +76,7 @@ class Transaction:
         database = participant.begin(Branch(self._cell, self.name, len(self._parts) + 1))
         if any(part.database == database and part.participant.run != participant.run for part in self._parts):
             participant.end(False)
+            participant.release(Outcome.ABORTED, True)
             raise NotSetUp(f"two of the databases are called {database}, because one is a copy of the other, so "
                            "recovery could not tell which of them has committed. Rename one of them")
         self._parts.append(_Part(participant, database))
@@ -83,46 +85,79 @@ class Transaction:
         """Once. Waits until the databases have answered, for at most twice the time-out."""
         if self._over:
             raise RuntimeError("the transaction has ended")
+        try:
+            for part in self._parts:
+                part.participant.flush()
+        except BaseException:
+            self.roll_back()
+            raise
         self._over = True
         if not self._parts:
             return Ended(Outcome.COMMITTED, everywhere=True)
+        outcome = Outcome.UNDECIDED
         try:
-            return self._commit(now_s() + self._timeout_s)
+            with contextlib.ExitStack() as files:
+                ended = self._commit(files, now_s() + self._timeout_s)
+            outcome = ended.outcome
+            return ended
         except BaseException:  # Ctrl-C, say: what is prepared is left to recovery, the rest ends with its connection
             self._interrupt()
             raise
+        finally:
+            self._release(outcome)
 
-    def _commit(self, until_s: float) -> Ended:
+    def _commit(self, files: contextlib.ExitStack, until_s: float) -> Ended:
         outcome, why = Outcome.ABORTED, ""
         entry: Optional[Entry] = None
         try:
             entry = self._ledger.begin(self.name, [part.database for part in self._parts], self._timeout_s, until_s)
-            self._everywhere(lambda part: part.participant.prepare(), until_s)
+            # The history is read after the record was created, so either it shows that settle() has aborted the
+            # transaction, or settle() finds the record.
+            with self._everywhere(lambda part: part.participant.prepare(), until_s):
+                history = files.enter_context(self._ledger.history(self.name, until_s))
+            if not history.allows_commit():
+                raise _Refused("settle() or recovery has already aborted the transaction")
             if now_s() >= until_s:
                 raise TimeoutError("the transaction timed out before all databases had prepared")
             outcome = Outcome.UNDECIDED  # whatever happens, until the cell has answered
-            outcome = self._ledger.decide(self.name, entry, Outcome.COMMITTED, until_s)
+            decision = self._ledger.decide(self.name, entry, Outcome.COMMITTED, until_s)
+            if decision == Outcome.UNKNOWN:
+                raise _Refused("another process has deleted the transaction's record")
+            outcome = decision
             if outcome == Outcome.ABORTED:
                 why = "the transaction timed out, and another process aborted it"
         except (CallError, TimeoutError, ValueError, _Refused) as error:  # ValueError: the record is none any more
             why = str(error)
         until_s = now_s() + self._timeout_s
-        everywhere = False
+        everywhere, is_unlisted = False, outcome == Outcome.COMMITTED
         if outcome != Outcome.UNDECIDED:
-            problem = self._end(outcome == Outcome.COMMITTED, until_s)
-            everywhere, why = not problem, why or problem
-        if entry:
-            # As long as a committed branch may be prepared somewhere its record is needed.
-            self._ledger.leave(entry, until_s, forget=everywhere or outcome == Outcome.ABORTED)
+            try:
+                with self._everywhere(lambda part: part.end(outcome == Outcome.COMMITTED), until_s), \
+                        contextlib.suppress(CallError, TimeoutError, ValueError):  # Recovery lists it later.
+                    if is_unlisted:
+                        history.add(outcome, until_s)
+                        is_unlisted = False
+                everywhere = True
+            except _Refused as refused:
+                why = why or str(refused)
         self._let_go()
+        if entry:
+            # A record that stays shows recovery and the operator which databases may still hold a branch.
+            if outcome == Outcome.ABORTED and not everywhere:
+                with contextlib.suppress(CallError, TimeoutError, ValueError):  # Recovery aborts it after the timeout.
+                    self._ledger.decide(self.name, entry, outcome, until_s)
+            self._ledger.leave(entry, until_s, forget=everywhere and not is_unlisted)
         return Ended(outcome, everywhere, why)
 
     def roll_back(self) -> None:
         """Nothing happens if the transaction has ended."""
         if not self._over:
             self._over = True
-            self._end(False, now_s() + self._timeout_s)
+            with contextlib.suppress(_Refused), self._everywhere(lambda part: part.end(False),
+                                                                 now_s() + self._timeout_s):
+                pass
             self._let_go()
+            self._release(Outcome.ABORTED)
 
     def __del__(self) -> None:
         if getattr(self, "_parts", None) and not self._over:
@@ -140,22 +175,17 @@ class Transaction:
             if ended.outcome != Outcome.COMMITTED:
                 raise NotCommitted(self.name, ended)
 
-    def _end(self, commit: bool, until_s: float) -> str:
-        """Returns what went wrong."""
-        try:
-            self._everywhere(lambda part: part.end(commit), until_s)
-            return ""
-        except _Refused as refused:
-            return str(refused)
-
-    def _everywhere(self, call: Callable[[_Part], None], until_s: float) -> None:
-        """At all databases at once; what has not ended by then is interrupted."""
-        if not self._parts:
-            return
-        with concurrent.futures.ThreadPoolExecutor(len(self._parts), "conclave_txn") as threads:
+    @contextlib.contextmanager
+    def _everywhere(self, call: Callable[[_Part], None], until_s: float) -> Iterator[None]:
+        """At all databases at once, while the block runs; what has not ended by then is interrupted."""
+        with concurrent.futures.ThreadPoolExecutor(len(self._parts) or 1, "conclave_txn") as threads:
             running = [threads.submit(call, part) for part in self._parts]
             try:
+                yield
                 concurrent.futures.wait(running, max(0.0, until_s - now_s()))
+            except Exception:  # A failure of the cell is no reason to close the connections.
+                concurrent.futures.wait(running, max(0.0, until_s - now_s()))
+                raise
             finally:
                 for part, future in zip(self._parts, running):
                     if not future.done():
@@ -170,6 +200,11 @@ class Transaction:
         for part in self._parts:
             if not part.ended:
                 part.participant.let_go()
+
+    def _release(self, outcome: Outcome) -> None:
+        with contextlib.ExitStack() as all_parts:  # Each one is released even if another raises.
+            for part in reversed(self._parts):
+                all_parts.callback(part.participant.release, outcome, part.ended)
 
     def _interrupt(self) -> None:
         for part in self._parts:
