@@ -2,8 +2,9 @@
 """Transfers between databases whose outcome is decided by a cell, by a log on the disk of the machine that makes them,
 or by nobody: each database commits by itself. What they cost, and what stays locked when that machine is lost.
 
-    measure.py [--only costs|lost] [--rounds 5] [--seconds 4]
+    txn_measure.py [--only costs|lost|releases] [--rounds 5] [--seconds 4]
 
+`releases` runs only on request, after ./dev test --long releases. It compares rate and memory with release 0.3.0.
 Prints a table in Markdown for each. Databases and cell write to disk as they do in earnest.
 """
 import argparse
@@ -20,6 +21,7 @@ from dataclasses import dataclass, field
 from harness.cell import Cell, EnsembleError, wait_for
 from harness.databases import DatabaseServer, Mariadb, Postgres
 from harness.lock_commands import Commands
+from txn.beside_release import releases
 from txn.transfers import Program, Transfer, command, create_tables
 
 CELL, LOG, NOBODY = "a cell", "a log on the machine's disk", "nobody: two single commits"
@@ -188,10 +190,14 @@ def databases(directory: pathlib.Path) -> Iterator[list[DatabaseServer]]:
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=(__doc__ or "").split("\n\n")[0])
-    parser.add_argument("--only", choices=sorted(MEASURES))
+    parser.add_argument("--only", choices=[*MEASURES, "releases"])
     parser.add_argument("--rounds", type=int, default=5)
     parser.add_argument("--seconds", type=float, default=4, help="of load in each round")
     arguments = parser.parse_args()
+    if arguments.only == "releases":
+        with tempfile.TemporaryDirectory(prefix="conclave-txn-") as name, databases(pathlib.Path(name)) as servers:
+            releases(servers[1:], pathlib.Path(name), arguments.rounds, arguments.seconds)
+        return 0
     with tempfile.TemporaryDirectory(prefix="conclave-txn-") as name, Cell() as cell:
         directory = pathlib.Path(name)
         cell.start()

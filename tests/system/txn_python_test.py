@@ -1,11 +1,13 @@
 #!/usr/bin/python3
 """Transactions over several databases in Python, directly and through a gateway, at PostgreSQL and MariaDB: the
-example, and what `conclave txn recover` makes of a program that was lost.
+example, what `conclave txn recover` makes of a program that was lost, and connections as applications configure them
+(txn/drivers.py).
 
     txn_python_test.py [--only NAME]
 
 Prints the cases and `N passed, M failed`.
 """
+import functools
 import os
 import pathlib
 import subprocess
@@ -19,6 +21,7 @@ from harness.gateway import Gateway
 from harness.lock_commands import Commands
 from harness.python_client import PACKAGE, conclave
 from harness.timing import hang_guard
+from txn import drivers
 
 PYTHON = ["/usr/bin/python3", "-u"]
 ENVIRONMENT = os.environ | {"PYTHONPATH": PACKAGE.name}
@@ -116,7 +119,7 @@ class Banks:
 
 def main() -> int:
     names = ["example", "settled", "lost"]
-    only = options(names, __doc__).parse_args().only
+    only = options([*names, *drivers.CASES], __doc__).parse_args().only
     with tempfile.TemporaryDirectory(prefix="conclave-txn-") as name, Cell() as cell:
         cell.start()
         directory = pathlib.Path(name)
@@ -125,9 +128,12 @@ def main() -> int:
             for server in (alice, bob, carol):
                 server.sql("CREATE TABLE account (balance INT); INSERT INTO account VALUES (1000)")
             cell.wait_serving()
-            with Gateway(cell) as gateway:
+            with Gateway(cell) as gateway, conclave.Client(cell.chubby_hosts(), timeout_s=hang_guard(10)) as client:
                 banks = Banks(cell, gateway, [alice, bob, carol])
-                return run_cases({case: getattr(banks, case) for case in names}, only)
+                pair = drivers.Pair(client, alice, carol)
+                cases = {case: getattr(banks, case) for case in names}
+                return run_cases(cases | {name: functools.partial(case, pair) for name, case in drivers.CASES.items()},
+                                 only)
 
 
 if __name__ == "__main__":

@@ -259,9 +259,9 @@ def in_home_of(unit: str) -> list[str]:
 class MariadbReplica(Mariadb):
     """Begins as a copy of a server that stands still."""
 
-    def __init__(self, directory: pathlib.Path, primary: Mariadb, *, port: int, server_id: int) -> None:
+    def __init__(self, directory: pathlib.Path, primary: Mariadb, **settings: object) -> None:
         self.primary = primary
-        super().__init__(directory, **{"port": port, "server-id": server_id})
+        super().__init__(directory, **settings)
 
     def create(self) -> None:
         self.temporary.mkdir()

@@ -14,6 +14,7 @@
 //   NAME committed|aborted END TOTAL CONNECTING STATEMENTS PREPARING ENDING WHY
 //
 // where END is the monotonic clock in microseconds, and what follows is how long the whole and its parts took.
+// With --settle NAME, which may be repeated, it only prints the outcomes of these transactions.
 #include <algorithm>
 #include <array>
 #include <charconv>
@@ -48,7 +49,7 @@ struct Settings {
   double seconds = 0;  // instead
   int accounts = 10;
   uint64_t seed = 1;
-  std::vector<std::string> banks;
+  std::vector<std::string> banks, to_settle;
 };
 
 [[noreturn]] void misused(const std::string& why) {
@@ -65,12 +66,13 @@ Number number(std::string_view text) {
 }
 
 Settings parse(int argc, char** argv) {
-  enum : int { kCell, kLog, kTransfers, kSeconds, kAccounts, kSeed, kKill, kStop };
+  enum : int { kCell, kLog, kTransfers, kSeconds, kAccounts, kSeed, kKill, kStop, kSettle };
   constexpr auto option = [](const char* name, int value) { return ::option{name, required_argument, nullptr, value}; };
-  const std::vector<::option> options = {
-      option("cell", kCell),       option("log", kLog),           option("transfers", kTransfers),
-      option("seconds", kSeconds), option("accounts", kAccounts), option("seed", kSeed),
-      option("kill", kKill),       option("stop", kStop),         {}};
+  const std::vector<::option> options = {option("cell", kCell),           option("log", kLog),
+                                         option("transfers", kTransfers), option("seconds", kSeconds),
+                                         option("accounts", kAccounts),   option("seed", kSeed),
+                                         option("kill", kKill),           option("stop", kStop),
+                                         option("settle", kSettle),       {}};
   Settings settings;
   for (int which = 0; (which = ::getopt_long(argc, argv, "", options.data(), nullptr)) != -1;) {
     if (which == kCell) settings.cell = optarg;
@@ -82,6 +84,7 @@ Settings parse(int argc, char** argv) {
     if (which == kKill || which == kStop) settings.step = optarg;
     if (which == kKill) settings.signal = SIGKILL;
     if (which == kStop) settings.signal = SIGSTOP;
+    if (which == kSettle) settings.to_settle.emplace_back(optarg);
     if (which == '?') std::exit(2);
   }
   settings.banks.assign(argv + optind, argv + argc);
@@ -175,6 +178,10 @@ class Teller {
 int main(int argc, char** argv) {
   using namespace conclave::transfers;
   const Settings settings = parse(argc, argv);
+  for (const std::string& name : settings.to_settle) {
+    fmt::print("{}\n", to_string(conclave::txn::settle(*open_cell(settings.cell), name).value()));
+  }
+  if (!settings.to_settle.empty()) return 0;
   Teller teller(settings);
   const auto end = Clock::now() + std::chrono::duration<double>(settings.seconds);
   for (int i = 0; settings.seconds > 0 ? Clock::now() < end : i < settings.transfers; ++i) teller.transfer();
