@@ -87,9 +87,9 @@ class Packages:
         expect("is master" in self.sh("conclave status"), "conclave status")
         expect("server: started" in self.sh("journalctl -u conclave"), "the log in the journal")
         expect("server: started" not in self.sh("journalctl -u conclave -p warning"), "its levels")
-        units = "conclave conclave-gateway conclave-agent conclave-etcd-grpc"
+        units = "conclave conclave-gateway conclave-agent conclave-dns conclave-etcd-grpc"
         enabled = self.sh(f"systemctl is-enabled {units} || true").split()
-        expect(enabled == ["enabled", *["disabled"] * 3], f"enabled at boot: {enabled}")
+        expect(enabled == ["enabled", *["disabled"] * 4], f"enabled at boot: {enabled}")
 
     def transactions(self) -> None:
         """The command names its package, which brings the client libraries of databases: a server does without."""
@@ -171,6 +171,20 @@ class Packages:
         self.sh("systemctl enable --now conclave-agent")
         self.sh("until conclave registry members | grep alive; do sleep 0.2; done")
 
+    def dns(self) -> None:
+        """It serves the registry on port 53 with the packaged options, and a zone of the cell when that is added."""
+        self.sh("echo 'nameserver 127.0.0.1' >/srv/resolv.conf")
+        resolve = "unshare --mount sh -c 'mount --bind /srv/resolv.conf /etc/resolv.conf && getent hosts {}'"
+        self.sh("systemctl enable --now conclave-dns")
+        found = self.sh(f"until {resolve.format('ns.service.internal')}; do sleep 0.2; done")
+        expect(found.split() == ["127.0.0.1", "ns.service.internal"], f"the name server's address: {found}")
+        self.sh("conclave put -p /dns/web 'A 10.0.0.1' && cp /etc/default/conclave-dns /srv/conclave-dns")
+        self.sh("echo 'DNS_OPTIONS=--listen 127.0.0.1 --zone example.test=/dns' >>/etc/default/conclave-dns")
+        self.sh("systemctl restart conclave-dns")
+        found = self.sh(f"until {resolve.format('web.example.test')}; do sleep 0.2; done")
+        expect(found.split() == ["10.0.0.1", "web.example.test"], f"a name of the cell: {found}")
+        self.sh("mv /srv/conclave-dns /etc/default/conclave-dns")
+
     def mirror(self) -> None:
         """From one subtree of the cell to another one."""
         self.sh("conclave put /original here")
@@ -220,7 +234,7 @@ def main() -> int:
         cases: List[Callable[[], None]] = [
             packages.install, packages.transactions, packages.reload, packages.second_cell, packages.upgrade,
             packages.restarts,
-            packages.hardening, packages.library, packages.python, packages.registry, packages.mirror,
+            packages.hardening, packages.library, packages.python, packages.registry, packages.dns, packages.mirror,
             packages.etcd_api, packages.remove, packages.purge]
         for case in cases:
             began = time.monotonic()

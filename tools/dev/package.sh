@@ -58,7 +58,7 @@ check_packages() {
   dpkg-deb -x "$dir"/conclave-swarm_*.deb "$root" && "$root/usr/bin/conclave" swarm --version || return 1
   CONCLAVE_NO_SKIPS='' can_run "systemd units" systemd-analyze || return 0  # Setup never installs an init system.
   dpkg-deb -x "$dir"/conclave-txn_*.deb "$root" || return 1
-  verify_units "$root" conclave{,@a,-agent,-etcd-grpc,-gateway,-txn}.service
+  verify_units "$root" conclave{,@a,-agent,-dns,-etcd-grpc,-gateway,-txn}.service
 }
 
 # verify_units ROOT UNIT...: ROOT lacks the system's own units, so systemd-analyze always fails. Only its complaints about
