@@ -56,6 +56,8 @@ RUNS = {
                     Run(ENGINES, 600, only=("million_locks",)),
                     Run(RELEASES, 200, only=("previous_release",))],
     "consistency": [Run(FULL, 400)],
+    "consul_api": [Run(FULL, 100),
+                   Run(RELEASES, 200, only=("previous_release",))],
     "console": [Run(FULL, 60)],
     "console_cell": [Run(FULL, 150),
                      Run(LATENCY, 150, only=("keys",))],
