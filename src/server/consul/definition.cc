@@ -19,9 +19,14 @@ constexpr Duration kDefaultTimeout = Duration::seconds(10);  // This and the nex
 constexpr Duration kDeregisterMin = Duration::seconds(60);
 constexpr int64_t kFailuresLimit = 100;
 
+// Json::empty() is false for every string.
+bool is_empty_string(const Json& value) {
+  return value.is_string() && value.get_ref<const std::string&>().empty();
+}
+
 bool is_unset(const Json& value) {
   if (value.is_object()) return std::ranges::all_of(value, is_unset);
-  return value.empty() || value == false || value == 0 || value == "";
+  return value.empty() || value == false || value == 0 || is_empty_string(value);
 }
 
 // The fields of one JSON object. Each is taken once. After an error, the functions return default values, and finish()
@@ -39,7 +44,7 @@ class Fields {
     }
   }
 
-  void refuse(std::string why) {
+  void refuse(std::string_view why) {
     if (first_) first_ = bad_request(registry::one_line(why, registry::kTextBytesMax));
   }
   // Returns null if the object lacks the field.
@@ -63,7 +68,7 @@ class Fields {
   // A number counts nanoseconds.
   Duration duration(std::string_view name) {
     const Json* const value = take(name);
-    if (value == nullptr || *value == "") return {};
+    if (value == nullptr || is_empty_string(*value)) return {};
     const auto parsed = parse_duration(value->is_string() ? value->get<std::string>() : value->dump() + "ns");
     if (!parsed) refuse(fmt::format("{} must be a duration such as \"10s\"", name));
     return parsed.value_or(Duration());
