@@ -94,6 +94,16 @@ def case_round_trip(hosts: str, zk: Any, directory: pathlib.Path) -> None:
 
     zk.create("/txn/cell", b"0123456789ab", makepath=True)
     expect(good(hosts, "export", "/txn") == '{"path":"/txn","data":""}\n', "another cell would pass for this one")
+    state = [f"{directory}/{name}" for directory in ("/txn", "/billing/txn")
+             for name in ("cell", "a" * 24, "outcomes/" + "abc".ljust(24, "0"))]
+    others = ["/billing/cell", "/billing/outcomes/" + "a" * 24, "/billing/txn/notes"]
+    for path in state[1:] + others:
+        zk.create(path, makepath=True)
+    exported = {json.loads(line)["path"] for line in good(hosts, "export", "/").splitlines()}
+    expect(exported.isdisjoint(state) and exported.issuperset(others), f"{exported}")
+    (bare := file.with_name("bare.jsonl")).write_text('{"path":"/txn","data":""}\n{"path":"/billing","data":""}\n')
+    good(hosts, "import", "--delete", "--yes", bare)
+    expect(all(map(zk.exists, state)) and not any(map(zk.exists, others)), "--delete keeps only what recovery needs")
 
     expect("were equal" in good(hosts, "import", file) and text == good(hosts, "export", "/app"), "import changes it")
     good(hosts, "import", "--under", "/copy/of", file)

@@ -114,9 +114,10 @@ def replication_warnings(directory, _):
         postgres.primary.sql("ALTER SYSTEM RESET synchronous_standby_names")
         postgres.primary.sql("SELECT pg_reload_conf()")
         wait_for(lambda: "set synchronous_standby_names" in warned(postgres), DEADLINE_S, "the warning")
-        for change in ("timeout = 10000", "timeout = 86400000, GLOBAL rpl_semi_sync_master_enabled = 0"):
-            mariadb.primary.sql(f"SET GLOBAL rpl_semi_sync_master_{change}")
-            expect("warning: replication is asynchronous" in (said := warned(mariadb)), f"{change}: {said}")
+        for setting, safe in ("timeout", 86_400_000), ("wait_point", "AFTER_SYNC"), ("enabled", 1):
+            mariadb.primary.sql(f"SET GLOBAL rpl_semi_sync_master_{setting} = DEFAULT")
+            expect("warning: replication is asynchronous" in (said := warned(mariadb)), f"{setting}: {said}")
+            mariadb.primary.sql(f"SET GLOBAL rpl_semi_sync_master_{setting} = {safe}")
         postgres.standby.kill()
         wait_for(lambda: warned(postgres) == "", DEADLINE_S, "no warning without a standby")
 
@@ -160,7 +161,7 @@ def restored(directory, _):
         for _ in range(2):  # before and after recovery has noticed the restore
             expect((found := verdicts(before, after)) == ["committed", "unknown"], f"{found}")
             commands.good("txn", "recover")
-        never_begun = f"{'a' * 12}{int(time.time()) + 120:08x}c0c1"
+        never_begun = f"{'a' * 12}{int(time.time()):08x}{commands.good('cat', '/txn/cell')[:4]}"
         expect((found := verdicts(transfer(), never_begun)) == ["committed", "aborted"], f"{found}")
 
 

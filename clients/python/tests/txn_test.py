@@ -14,7 +14,7 @@ from conclave.txn.history import History
 from conclave.txn.record import Outcome
 from conclave.txn.settling import settle
 
-from fakes import FakeBank, FakeCell, refusal
+from fakes import FakeBank, FakeCell, FakeNode, refusal
 
 
 class TransactionTest(unittest.TestCase):
@@ -96,7 +96,7 @@ class TransactionTest(unittest.TestCase):
     def crowd_out(self, name: str, outcome: Outcome) -> None:
         """Lists later transactions in the same file until it has dropped this one."""
         for number in range(256):
-            other = f"{name[:3]}{number:09x}{record.start_time_s(name) + 1:08x}c0c1"
+            other = f"{name[:3]}{number:09x}{record.start_time_s(name) + 1:08x}{name[20:]}"
             with History(self.other, "/txn", other, None) as history:
                 history.add(outcome, None)
 
@@ -108,15 +108,35 @@ class TransactionTest(unittest.TestCase):
         self.crowd_out(transaction.name, Outcome.COMMITTED)
         self.assertEqual(settle(self.other, transaction.name), Outcome.UNKNOWN)
 
+    def test_a_commit_is_dropped_after_a_day(self) -> None:
+        transaction = self.begin()
+        transaction.commit()
+        name = transaction.name
+        for age_s, outcome in (86_400, Outcome.COMMITTED), (86_401, Outcome.UNKNOWN):
+            with mock.patch.object(FakeNode, "modified_ms", 1000 * (record.start_time_s(name) + age_s)), \
+                    History(self.other, "/txn", f"{name[:3]}{age_s:09x}{'f' * 12}", None) as history:
+                history.add(Outcome.COMMITTED, None)
+            self.assertEqual(settle(self.other, name), outcome)
+
+    def test_a_name_that_was_drawn_without_the_cell_cannot_commit(self) -> None:
+        named, unnamed = txn.Transaction(self.cell), txn.Transaction(self.cell)
+        self.cell.before = mock.Mock(side_effect=TimeoutError)
+        self.assertRegex(named.name, "^[0-9a-f]{24}$")
+        self.assertRaises(TimeoutError, unnamed.enlist, self.alice)
+        self.cell.before = lambda _: None
+        self.assertRaises(TimeoutError, named.enlist, self.alice)
+        with unnamed:
+            unnamed.enlist(self.alice)
+
     def test_the_history_has_the_format_of_the_cpp_client(self) -> None:
-        first = History(self.cell, "/txn", "3f9a0c11d2e46b41486fc0c1", None)
-        second = History(self.other, "/txn", "3f9b7e05aa1000000005c0c1", None)
+        first = History(self.cell, "/txn", "3f9a0c11d2e46b41486f7d21", None)
+        second = History(self.other, "/txn", "3f9b7e05aa10000000057d21", None)
         first.add(Outcome.ABORTED, None)
         second.add(Outcome.ABORTED, None)  # It has to read the file again.
         first.add(Outcome.COMMITTED, None)
         first.add(Outcome.ABORTED, None)
         self.assertEqual(self.cell.files["/txn/outcomes/3f9000000000000000000000"], "conclave transaction outcomes 1\n"
-                         "committed 0 3f9a0c11d2e46b41486fc0c1\naborted 0 3f9b7e05aa1000000005c0c1\n")
+                         "committed 0 3f9a0c11d2e46b41486f7d21\naborted 0 3f9b7e05aa10000000057d21\n")
 
     def test_a_commit_that_cannot_be_listed_keeps_its_record(self) -> None:
         transaction = self.begin()
@@ -146,7 +166,8 @@ class TransactionTest(unittest.TestCase):
         transaction = self.begin()
         transaction.roll_back()
         name = transaction.name
-        self.assertEqual(settle(self.other, "a" * 24), Outcome.UNKNOWN, "a name of release 0.3.0")
+        of_another_cell = f"{name[:20]}{int(name[20:], 16) ^ 1:04x}"
+        self.assertEqual(settle(self.other, of_another_cell), Outcome.UNKNOWN)
         self.assertEqual(settle(self.other, name, "/mistyped"), Outcome.UNKNOWN)
         with mock.patch("time.time", return_value=time.time() + 3_601):
             self.assertEqual(settle(self.other, name), Outcome.UNKNOWN)

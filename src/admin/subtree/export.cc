@@ -11,9 +11,9 @@
 #include "admin/subtree/read_tree.h"
 #include "admin/subtree/references.h"
 #include "admin/subtree/text_file.h"
+#include "admin/subtree/transaction_state.h"
 #include "base/printing/printable.h"
 #include "cli/command/print_text.h"
-#include "commit/names.h"
 #include "state/tree/path.h"
 
 namespace conclave::cli {
@@ -34,13 +34,6 @@ Result<> check_readable(const TreeNodes& nodes) {
       fmt::format(
           "{}: no permission to read {}; give other credentials with --auth, for example those of the super user",
           printable(wrong->first), wrong->second.hidden ? "it" : "the password hashes in its ACL"));
-}
-
-// The name by which databases know this cell, and its promises in transactions over them. A cell that is made from the
-// text must not have the same name: its recovery would roll back what this one has committed.
-bool is_of_this_cell(std::string_view path) {
-  static const std::string name = std::string(commit::kDirectory) + '/' + commit::kCellFile;
-  return path == name || state::within(path, commit::kHeldDirectory);
 }
 
 // Importing the text gives a node as many numbers as it has children there. The others were of nodes that are gone, and
@@ -131,9 +124,11 @@ Result<> export_tree(const ExportOptions& options) {
   auto tree =
       read_tree(options.servers, {.nodes = {}, .subtrees = {options.path}, .follow = subtree::Follow::until_exact});
   if (!tree) return std::unexpected(tree.error());
-  if (!is_of_this_cell(options.path)) {
-    std::erase_if(tree->nodes, [](const auto& entry) { return is_of_this_cell(entry.first); });
-    if (const auto txn = tree->nodes.find(commit::kDirectory); txn != tree->nodes.end()) txn->second.next_number = 0;
+  if (const TransactionState transactions(tree->nodes); !transactions.contains(options.path)) {
+    std::erase_if(tree->nodes, [&](const auto& entry) { return transactions.contains(entry.first); });
+    for (const std::string& directory : transactions.directories()) {
+      if (const auto found = tree->nodes.find(directory); found != tree->nodes.end()) found->second.next_number = 0;
+    }
   }
   const size_t ephemerals = std::erase_if(tree->nodes, [](const auto& entry) { return entry.second.ephemeral; });
   if (tree->nodes.empty()) {

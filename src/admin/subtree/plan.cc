@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "admin/subtree/nodes/json_objects.h"
+#include "admin/subtree/transaction_state.h"
 #include "base/printing/printable.h"
 #include "state/tree/path.h"
 
@@ -65,10 +66,11 @@ void plan_removals(const FileNodes& wanted, const TreeNodes& there, ImportPlan* 
     while (path != state::kRootPath && stay.emplace(state::parent_path(path)).second) path = state::parent_path(path);
   };
   for (const auto& [path, node] : wanted) keep_above(path);
+  const TransactionState transactions(there);
   for (auto at = there.rbegin(); at != there.rend(); ++at) {
     const auto& [path, node] = *at;
     if (wanted.contains(path)) continue;
-    if (node.ephemeral || stay.contains(path) || state::is_special_path(path)) {
+    if (node.ephemeral || stay.contains(path) || state::is_special_path(path) || transactions.contains(path)) {
       plan->counts.ephemerals_kept += node.ephemeral ? 1 : 0;
       keep_above(path);
       continue;

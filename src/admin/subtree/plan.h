@@ -55,8 +55,8 @@ std::vector<std::string> nodes_above(const FileNodes& wanted);
 std::vector<std::string> topmost_nodes(const FileNodes& wanted);
 
 // `there`: those of the cell, compared with those of the file, of which at least those of the file and above it were
-// read. `remove`: also what is there, at or below a topmost node of the file, and not in it; ephemeral nodes stay, and
-// what is above them. Error: what can not be made so, with the line of the file.
+// read. `remove`: also what is there, at or below a topmost node of the file, and not in it; ephemeral nodes stay, as
+// does the state of transactions, and what is above them. Error: what can not be made so, with the line of the file.
 Result<ImportPlan> plan_import(const FileNodes& wanted, const TreeNodes& there, bool remove);
 
 // As few transactions as fit in requests of so many bytes. Error: `limit`, one of them alone does not.

@@ -21,7 +21,7 @@ def make_history(cell, commits):
     with conclave.Client(cell.chubby_hosts()) as client:
         client.mkdir("/txn/outcomes")
         for file in range(4_096):
-            names = "".join(f" {file:03x}{number:09x}{int(time.time()) - 600:08x}c0c1" for number in range(commits))
+            names = "".join(f" {file:03x}{number:09x}{int(time.time()) - 600:08x}0000" for number in range(commits))
             client.write(f"/txn/outcomes/{file:03x}{0:021}",
                          f"conclave transaction outcomes 1\ncommitted 0{names}\naborted 0\n".encode())
 

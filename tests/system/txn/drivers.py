@@ -3,6 +3,7 @@ pools, and SQLAlchemy. Each verdict is compared with what the databases hold."""
 import asyncio
 import contextlib
 import itertools
+import logging
 import unittest
 
 import MySQLdb
@@ -22,6 +23,7 @@ from harness.timing import hang_guard
 
 txn = conclave.txn
 raises = unittest.TestCase().assertRaisesRegex
+logging.getLogger("psycopg.pool").disabled = True  # It warns of the mistakes that are made here on purpose.
 Base = orm.declarative_base()
 
 
@@ -143,11 +145,21 @@ def pools(pair):
     pair.check()
 
 
+class Wrapper:
+    """Instrumentation wraps connections like this."""
+
+    def __init__(self, inner):
+        self.inner = inner
+
+    def __getattr__(self, name):
+        return getattr(self.inner, name)
+
+
 def reconnects(pair):
     """A connection does not reconnect while it is enlisted, and does again afterwards."""
     with contextlib.closing(psycopg2.connect(pair.postgres)) as first:
         for driver, pings in (pymysql, True), (MySQLdb, True), (MySQLdb, False):
-            second = driver.connect(**pair.mariadb, autocommit=True)
+            second = Wrapper(driver.connect(**pair.mariadb, autocommit=True))
             second.ping(True)
             with pair.entry(False) as number, raises(driver.Error, ""), pair.begin() as transaction:
                 enlist(transaction, first, second)
@@ -168,7 +180,7 @@ def reconnects(pair):
 
 def refusals(pair):
     with contextlib.closing(pymysql.connect(**pair.mariadb)) as second, psycopg.connect(pair.postgres) as first:
-        with pair.entry(False) as number, raises(txn.NotCommitted, "ROLLBACK statement"), pair.begin() as transaction:
+        with pair.entry(False) as number, raises(txn.NotCommitted, "ROLLBACK or RESET"), pair.begin() as transaction:
             enlist(transaction, first, second)
             insert(first, number)
             insert(second, number)
@@ -252,5 +264,41 @@ def orm_lifecycle(pair):
     pair.check()
 
 
-CASES = {case.__name__: case
-         for case in (driver_options, pools, reconnects, refusals, orm_without_flush, orm_lifecycle)}
+def orm_hooks(pair):
+    """Hooks may run statements before enlist(), add to other sessions, and fail after the commit."""
+    for engines in pair.engines():
+        for hook in "before_flush", "before_commit":
+            with pair.entry(True) as number, orm.Session(engines[0]) as first, orm.Session(engines[1]) as second, \
+                    unittest.TestCase().assertLogs("conclave"), pair.begin() as transaction:
+                adder, added = (second, first) if hook == "before_flush" else (first, second)
+                listen = sqlalchemy.event.listen
+                listen(first, "after_begin", lambda _, __, one: one.exec_driver_sql("SET LOCAL app.tenant = '1'"))
+                listen(adder, hook, lambda *_, added=added, number=number: added.add(Entry(id=number)), once=True)
+                listen(first, "after_commit", lambda _: 1 / 0)
+                enlist(transaction, first, second)
+                adder.add(Entry(id=number))
+        with pair.entry(True) as number, orm.Session(engines[0]) as first, engines[1].connect() as second, \
+                pair.begin() as transaction:
+            enlist(transaction, first, second)
+            others = orm.Session(first.connection()), orm.Session(binds={Entry: second})
+            for other in others:
+                other.add(Entry(id=number))
+    pair.check()
+
+
+def orm_after_rollback(pair):
+    """A program that rolls one side back and carries on must not write outside the transaction."""
+    for engines in pair.engines(isolation_level="AUTOCOMMIT"):
+        for side, make in itertools.product((0, 1), (orm.Session, sqlalchemy.engine.Engine.connect)):
+            with pair.entry(False) as number, make(engines[0]) as first, make(engines[1]) as second, \
+                    raises(txn.NotCommitted, "rolled the transaction back"), pair.begin() as transaction:
+                enlist(transaction, first, second)
+                (one := (first, second)[side]).rollback()
+                for _ in range(2):
+                    with raises((RuntimeError, sqlalchemy.exc.SQLAlchemyError), ""):
+                        one.execute(sqlalchemy.insert(Entry).values(id=number))
+    pair.check()
+
+
+CASES = {case.__name__: case for case in (driver_options, pools, reconnects, refusals, orm_without_flush, orm_lifecycle,
+                                          orm_hooks, orm_after_rollback)}

@@ -7,9 +7,10 @@ from ..backend import Backend, Creation, Opening
 from ..errors import CallError, Code
 from ..paths import open_with_parents
 from ..waiting import run
-from .record import Outcome, start_time_s
+from .record import Outcome, is_dated_by, start_time_s
 
 COMPLETE_FOR_S = 3_600  # An unlisted transaction counts as aborted only for this long after it began.
+COMMIT_KEPT_S = 86_400
 NAMES_MAX = {Outcome.COMMITTED: 256, Outcome.ABORTED: 64}
 FIRST_LINE = "conclave transaction outcomes 1\n"
 EMPTY = FIRST_LINE + "committed 0\naborted 0\n"
@@ -40,10 +41,11 @@ class History:
     def __exit__(self, *_: object) -> None:
         self._node.close()
 
-    def outcome(self) -> Outcome:
-        """The caller must have found the record missing before it read the history."""
+    def outcome(self, cell: str) -> Outcome:
+        """The caller must have found the record missing before it read the history. `cell` is the cell's name."""
         age_s = time.time() - start_time_s(self._transaction)
-        is_complete = not self._may_have_dropped(Outcome.COMMITTED) and abs(age_s) < COMPLETE_FOR_S
+        is_complete = (is_dated_by(self._transaction, cell) and abs(age_s) < COMPLETE_FOR_S
+                       and not self._may_have_dropped(Outcome.COMMITTED))
         return self._listed() or (Outcome.ABORTED if is_complete else Outcome.UNKNOWN)
 
     def allows_commit(self) -> bool:
@@ -55,12 +57,13 @@ class History:
         while self._listed() not in (outcome, Outcome.COMMITTED):
             if self._listed():
                 self._names[Outcome.ABORTED].remove(self._transaction)
-            names = self._names[outcome]
-            names.append(self._transaction)
-            if len(names) > NAMES_MAX[outcome]:
-                oldest = min(names, key=start_time_s)
-                self._horizons_s[outcome] = max(self._horizons_s[outcome], start_time_s(oldest))
-                names.remove(oldest)
+            # This is the cell's clock, because a program's may be wrong.
+            expired_s = self._node.modified_ms // 1000 - COMMIT_KEPT_S
+            for name in [name for name in self._names[Outcome.COMMITTED] if start_time_s(name) < expired_s]:
+                self._drop(Outcome.COMMITTED, name)
+            self._names[outcome].append(self._transaction)
+            if len(self._names[outcome]) > NAMES_MAX[outcome]:
+                self._drop(outcome, min(self._names[outcome], key=start_time_s))
             lines = (" ".join([one.value, str(self._horizons_s[one]), *self._names[one]]) + "\n" for one in NAMES_MAX)
             text = FIRST_LINE + "".join(lines)
             try:
@@ -70,6 +73,10 @@ class History:
                 if error.code not in (Code.GENERATION_MISMATCH, Code.REFUSED_BEFORE):
                     raise
             self._load(until_s)
+
+    def _drop(self, outcome: Outcome, name: str) -> None:
+        self._horizons_s[outcome] = max(self._horizons_s[outcome], start_time_s(name))
+        self._names[outcome].remove(name)
 
     def _load(self, until_s: Optional[float]) -> None:
         file = run(self._node.read(until_s))

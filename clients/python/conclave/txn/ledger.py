@@ -47,9 +47,9 @@ class Ledger:
         node = self._create(transaction, Opening(write=True, creation=Creation.MUST, contents=text.encode()), until_s)
         return Entry(node, text, node.first_generation)
 
-    def find(self, transaction: str, until_s: Optional[float] = None) -> Optional[Entry]:
+    def find(self, name: str, until_s: Optional[float] = None, *, write: bool = True) -> Optional[Entry]:
         try:
-            node = run(self._backend.open(f"{self._directory}/{transaction}", Opening(read=True, write=True), until_s))
+            node = run(self._backend.open(f"{self._directory}/{name}", Opening(read=True, write=write), until_s))
             return self._read(node, until_s)
         except CallError as error:
             if error.code in GONE:
@@ -70,7 +70,7 @@ class Ledger:
             now = self.find(transaction, until_s)
             if now is None:
                 with self.history(transaction, until_s) as history:
-                    return history.outcome()
+                    return history.outcome(self.cell(until_s))
             entry.node.close()
             entry.node, entry.text, entry.generation = now.node, now.text, now.generation
         return Outcome(state_in(entry.text))

@@ -21,7 +21,7 @@ def mariadb(connection: Any) -> Participant:
     """Takes a connection of PyMySQL or mysqlclient, or a Connection or Session of SQLAlchemy that uses one. The
     connection must have begun nothing since its last commit() or rollback(). It is closed if the branch cannot be ended
     over it: as long as it is open nobody else can."""
-    return adapt(connection, _Mariadb)
+    return adapt(connection, lambda raw, _: _Mariadb(raw))
 
 
 class _Mariadb(Participant):
@@ -39,6 +39,8 @@ class _Mariadb(Participant):
         if not hasattr(connection, "thread_id") or inspect.iscoroutinefunction(connection.ping):
             raise TypeError(f"txn.mariadb() needs a synchronous connection of PyMySQL or mysqlclient, not "
                             f"{type(connection).__name__}")
+        with contextlib.closing(connection.cursor()) as cursor:  # The program may have passed a wrapper.
+            self._unwrapped = getattr(cursor, "connection", connection)
         self._lock, self._xid = f"'{branch.name}'", f"'{branch.common}','{branch.number}'"
         try:
             where, identity, self.run, flushes = (str(value) for value in self._ask(
@@ -90,7 +92,7 @@ class _Mariadb(Participant):
 
     def release(self, outcome: Outcome, is_usable: bool) -> None:
         for method in "connect", "ping":
-            vars(self._connection).pop(method, None)
+            vars(self._unwrapped).pop(method, None)
 
     def interrupt(self) -> None:
         self._wire.cut()
@@ -100,7 +102,7 @@ class _Mariadb(Participant):
 
     def _forbid_reconnect(self) -> None:
         """After a reconnect, the program's statements would run outside the transaction, and might be committed."""
-        connection = self._connection
+        connection = self._unwrapped
 
         def refuse(*_: object, **__: object) -> None:
             raise connection.OperationalError(SERVER_LOST, "the connection cannot be reopened while it is enlisted in "

@@ -26,9 +26,13 @@ class Participant(abc.ABC):
         """From now on what is done on the connection belongs to the branch. Returns the database's name: the same by
         every connection to it, and nothing else has it. If it raises, the connection is as it was."""
 
-    def flush(self) -> None:
-        """Sends changes that the program has buffered. It runs first in commit(), on the program's thread. If it
-        raises, the transaction is rolled back."""
+    def flush(self) -> bool:
+        """Sends changes that the program has buffered, and returns whether there were any. commit() first calls it
+        until no participant has any, on the program's thread. If it raises, the transaction is rolled back."""
+        return False
+
+    def seal(self) -> None:
+        """Runs once after flush(), in the same way. No changes need to be accepted after it."""
 
     @abc.abstractmethod
     def prepare(self) -> None:

@@ -20,14 +20,14 @@ VERSION_OF_CHAIN = 120_000  # ROLLBACK AND CHAIN
 # The cast fails if the marker of the branch is gone, because the program has ended the transaction and begun another.
 # A session that does not wait for synchronous standbys must still wait for them when it prepares.
 BEFORE_PREPARE = ("SELECT CAST(CASE pg_catalog.current_setting('conclave.branch', true) WHEN '{}' THEN '0' "
-                  "ELSE 'a COMMIT or ROLLBACK statement ended the enlisted transaction' END AS int), "
+                  "ELSE 'the enlisted transaction ran COMMIT, ROLLBACK or RESET ALL' END AS int), "
                   "CASE WHEN pg_catalog.current_setting('synchronous_commit') IN ('off', 'local') "
                   "THEN pg_catalog.set_config('synchronous_commit', 'on', true) END")
 
 
 def postgres(connection: Any) -> Participant:
-    """Takes a connection of psycopg2 or psycopg, or a Connection or Session of SQLAlchemy that uses one. The connection
-    must have begun nothing since its last commit() or rollback()."""
+    """Takes a connection of psycopg2 or psycopg, or a Connection or Session of SQLAlchemy that uses one. A driver's
+    connection must have begun nothing since its last commit() or rollback()."""
     return adapt(connection, _Postgres)
 
 
@@ -36,8 +36,10 @@ class _Postgres(Participant):
     this branch alone. But it is not told that it is prepared: it would refuse everything until it has ended it itself,
     and recovery may have been quicker."""
 
-    def __init__(self, connection: Any) -> None:
+    def __init__(self, connection: Any, is_guarded: bool) -> None:
         self._connection = connection
+        self._is_guarded = is_guarded  # The caller refuses the program's commit(), so an open transaction can join.
+        self._has_joined = False
         self._name = ""
         self._role = "none"  # of the session
         self._begun = False  # as far as the driver knows
@@ -55,8 +57,10 @@ class _Postgres(Participant):
             connection.autocommit = False
             self._had_autocommit = True
         try:
-            connection.tpc_begin(branch.name)
-            self._begun = True
+            joins = self._is_guarded and connection.info.transaction_status == IN_TRANSACTION
+            if not joins:
+                connection.tpc_begin(branch.name)
+                self._begun = True
             system, database, process, prepared_max, self.run, self._role = self._ask(
                 "SELECT system_identifier::text, pg_catalog.current_database(), pg_catalog.pg_backend_pid()::text, "
                 "pg_catalog.current_setting('max_prepared_transactions') AS prepared_max, "
@@ -67,15 +71,17 @@ class _Postgres(Participant):
                                "max_prepared_transactions is 0; set it to at least max_connections in "
                                "postgresql.conf, on the standbys first, and restart each server")
             self._name = f"{branch.name}@{process}"  # recovery looks whether the connection is still there
-            can_chain = connection.info.server_version >= VERSION_OF_CHAIN  # The program may still SET TRANSACTION.
+            # After a new beginning, the program may still SET TRANSACTION.
+            can_chain = not joins and connection.info.server_version >= VERSION_OF_CHAIN
             self._ask(f"{'ROLLBACK AND CHAIN; ' if can_chain else ''}SET LOCAL conclave.branch = '{self._name}'")
         except BaseException:
             self._leave()
             self.release(Outcome.ABORTED, True)
             raise
+        self._begun, self._has_joined = True, joins
         return f"postgres {system}/{database}"
 
-    def flush(self) -> None:
+    def seal(self) -> None:
         self._check_pipeline()
 
     def prepare(self) -> None:
@@ -147,7 +153,7 @@ class _Postgres(Participant):
         if self._begun:
             self._begun = False
             with contextlib.suppress(self._connection.Error):
-                self._connection.tpc_rollback()
+                (self._connection.rollback if self._has_joined else self._connection.tpc_rollback)()
 
 
 def quoted(text: str) -> str:

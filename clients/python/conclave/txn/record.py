@@ -11,7 +11,6 @@ BRANCHES_MAX = 63
 TIMEOUT_S = 3.0
 CELL_NAMES = re.compile(r"([0-9a-f]{12})( [0-9a-f]{12})*")  # now, and before it came back from a backup
 TRANSACTION_NAME = re.compile(r"[0-9a-f]{24}")
-DATED_SUFFIX = "c0c1"
 BEGINS = "conclave transaction 1\nstate "
 
 
@@ -43,14 +42,19 @@ def draw_cell_name() -> str:
     return secrets.token_hex(6)
 
 
-def draw_transaction_name() -> str:
-    """Returns 12 random digits, the time in seconds since 1970, and a fixed suffix."""
-    return f"{secrets.token_hex(6)}{min(max(int(time.time()), 1), 0xffffffff):08x}{DATED_SUFFIX}"
+def draw_transaction_name(cell: str) -> str:
+    """Returns 12 random digits, the time in seconds since 1970, and the first digits of the cell's name."""
+    return f"{secrets.token_hex(6)}{min(max(int(time.time()), 1), 0xffffffff):08x}{cell[:4]}"
+
+
+def is_dated_by(transaction: str, cell: str) -> bool:
+    """False for a transaction of another cell or directory, for one that began before a restore, and for one of release
+    0.3.0 or earlier, whose digits are all random."""
+    return transaction.endswith(cell[:4])
 
 
 def start_time_s(transaction: str) -> int:
-    """Returns 0 for the names of release 0.3.0 and earlier, which are all random."""
-    return int(transaction[12:20], 16) if transaction.endswith(DATED_SUFFIX) else 0
+    return int(transaction[12:20], 16)
 
 
 def record_of(databases: Iterable[str], timeout_s: float) -> str:

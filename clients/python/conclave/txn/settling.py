@@ -3,9 +3,8 @@ from typing import Optional, Tuple
 
 from ..backend import HasBackend
 from .ledger import Entry, Ledger
-from .record import DIRECTORY, TRANSACTION_NAME, Outcome, start_time_s, state_in
+from .record import DIRECTORY, TRANSACTION_NAME, Outcome, is_dated_by, state_in
 
-CLOCK_SKEW_S = 60  # allowed between a program and the cell
 RESTORE_LEAP = 1 << 53  # Generations that differ by this much have a restore between them.
 
 
@@ -14,16 +13,16 @@ def settle(session: HasBackend, name: str, directory: str = DIRECTORY, until_s: 
     if not TRANSACTION_NAME.fullmatch(name):
         raise ValueError(f"{name!r} is not the name of a transaction")
     ledger = Ledger(session, directory)
-    cell_file = ledger.find("cell", until_s)
+    cell_file = ledger.find("cell", until_s, write=False)
     if cell_file:
         cell_file.node.close()
-    outcome, generation = _abort_if_undecided(ledger, name, cell_file is not None, until_s)
+    outcome, generation = _abort_if_undecided(ledger, name, cell_file, until_s)
     if outcome == Outcome.ABORTED and (not cell_file or _may_lack_commit(cell_file, name, generation)):
         return Outcome.UNKNOWN
     return outcome
 
 
-def _abort_if_undecided(ledger: Ledger, name: str, is_directory_used: bool,
+def _abort_if_undecided(ledger: Ledger, name: str, cell_file: Optional[Entry],
                         until_s: Optional[float]) -> Tuple[Outcome, int]:
     """Returns the outcome, and the generation of the file that holds it.
 
@@ -40,10 +39,10 @@ def _abort_if_undecided(ledger: Ledger, name: str, is_directory_used: bool,
                 entry.node.close()
             if state_in(entry.text) != "open":
                 return outcome, entry.generation
-        if not is_directory_used:
+        if not cell_file:
             return Outcome.UNKNOWN, 0
         with ledger.history(name, until_s) as history:
-            outcome = history.outcome()
+            outcome = history.outcome(cell_file.text)
             if outcome != Outcome.ABORTED or is_fenced:
                 return outcome, history.generation
             history.add(Outcome.ABORTED, until_s)
@@ -51,9 +50,7 @@ def _abort_if_undecided(ledger: Ledger, name: str, is_directory_used: bool,
 
 
 def _may_lack_commit(cell_file: Entry, name: str, generation: int) -> bool:
-    """A cell that was restored from a backup, or filled by an import, lacks the commits since the copy was made."""
-    if generation >= cell_file.generation + RESTORE_LEAP:  # Recovery has not noticed the restore yet.
-        return True
-    start_s, named_s = start_time_s(name), cell_file.node.modified_ms // 1000
+    """A cell that was restored from a backup lacks the commits since then. Recovery renames it once it notices."""
     has_former_names = " " in cell_file.text
-    return start_s - CLOCK_SKEW_S <= named_s if has_former_names else 0 < start_s < named_s - CLOCK_SKEW_S
+    return (generation >= cell_file.generation + RESTORE_LEAP
+            or (has_former_names and not is_dated_by(name, cell_file.text)))

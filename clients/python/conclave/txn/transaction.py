@@ -10,9 +10,10 @@ from ..dropped import warn_of_dropped
 from ..errors import CallError
 from .ledger import Entry, Ledger
 from .participant import NotSetUp, Participant
-from .record import BRANCHES_MAX, DIRECTORY, TIMEOUT_S, Branch, Outcome, draw_transaction_name
+from .record import BRANCHES_MAX, DIRECTORY, TIMEOUT_S, Branch, Outcome, draw_cell_name, draw_transaction_name
 
 TIMEOUT_MAX_S = 1_000_000
+FLUSHES_MAX = 1_000
 
 
 @dataclasses.dataclass(frozen=True)
@@ -56,12 +57,28 @@ class Transaction:
     def __init__(self, session: HasBackend, *, timeout_s: float = TIMEOUT_S, directory: str = DIRECTORY) -> None:
         if not 0 < timeout_s <= TIMEOUT_MAX_S:
             raise ValueError(f"timeout_s is {timeout_s}: it must be above 0, and at most {TIMEOUT_MAX_S}")
-        self.name = draw_transaction_name()  # by which Session.settle() and `conclave txn show` know it
+        self._name = ""  # until it is needed
+        self._failure: Optional[Exception] = None  # why the name belongs to no cell
         self._ledger = Ledger(session, directory)
         self._timeout_s = timeout_s
         self._cell = ""
         self._parts: List[_Part] = []
         self._over = False
+
+    @property
+    def name(self) -> str:
+        """Session.settle() and `conclave txn show` know the transaction by this name. Before the first enlist(), this
+        asks the cell for its own name. If the cell does not answer then, every enlist() fails."""
+        if not self._name:
+            try:
+                self._draw_name()
+            except (CallError, TimeoutError, ValueError) as error:
+                self._name, self._failure = draw_transaction_name(draw_cell_name()), error
+        return self._name
+
+    def _draw_name(self) -> None:
+        self._cell = self._ledger.cell(now_s() + self._timeout_s)
+        self._name = draw_transaction_name(self._cell)
 
     def enlist(self, participant: Participant) -> None:
         """What is done on its connection from now on belongs to the transaction. Raises what the driver does, NotSetUp
@@ -72,7 +89,10 @@ class Transaction:
             raise TypeError("enlist() takes a participant, such as txn.postgres(connection) or txn.mariadb(connection)")
         if len(self._parts) == BRANCHES_MAX:
             raise ValueError("too many databases in one transaction")
-        self._cell = self._cell or self._ledger.cell(now_s() + self._timeout_s)
+        if self._failure:
+            raise self._failure
+        if not self._name:
+            self._draw_name()
         database = participant.begin(Branch(self._cell, self.name, len(self._parts) + 1))
         if any(part.database == database and part.participant.run != participant.run for part in self._parts):
             participant.end(False)
@@ -87,7 +107,9 @@ class Transaction:
             raise RuntimeError("the transaction has ended")
         try:
             for part in self._parts:
-                part.participant.flush()
+                self._flush()
+                part.participant.seal()
+            self._flush()
         except BaseException:
             self.roll_back()
             raise
@@ -105,6 +127,13 @@ class Transaction:
             raise
         finally:
             self._release(outcome)
+
+    def _flush(self) -> None:
+        """The hooks that one flush runs may give another participant more to flush."""
+        for _ in range(FLUSHES_MAX):
+            if not any(part.participant.flush() for part in self._parts):
+                return
+        raise RuntimeError(f"there are still changes to flush after {FLUSHES_MAX} flushes")
 
     def _commit(self, files: contextlib.ExitStack, until_s: float) -> Ended:
         outcome, why = Outcome.ABORTED, ""

@@ -45,13 +45,14 @@ chubby::Outcome<void> History::load(const CallOptions& call) {
   if (!file) return chubby::failed(CallCode::bad_argument, path_ + " is not a valid list of transaction outcomes");
   file_ = *std::move(file);
   generation_ = read->stat.content_generation;
+  modified_ms_ = read->stat.modified_ms;
   return {};
 }
 
 Decision History::outcome() const {
   if (listed() != Decision::open) return listed();
   if (file_.may_have_dropped(transaction_, Decision::committed)) return Decision::open;
-  const int64_t age_s = wall_clock_ms(*core_) / 1000 - start_time_s(transaction_).value_or(0);
+  const int64_t age_s = wall_clock_ms(*core_) / 1000 - start_time_s(transaction_);
   return std::abs(age_s) < kCompleteForS ? Decision::aborted : Decision::open;
 }
 
@@ -62,6 +63,7 @@ bool History::allows_commit() const {
 chubby::Outcome<void> History::add(Decision decision, const CallOptions& call) {
   for (;;) {
     OutcomeFile changed = file_;
+    changed.drop_expired(modified_ms_ / 1000);  // This is the cell's clock, because a program's may be wrong.
     if (!changed.add(transaction_, decision)) return {};
     const auto written = handle_.set_contents(changed.to_text(), generation_, call);
     if (written) {

@@ -24,7 +24,8 @@ class History {
 
   // Returns `open` if the transaction is not listed.
   Decision listed() const { return file_.find(transaction_); }
-  // Returns `open` if the outcome cannot be known. REQUIRES: the record was found missing before read().
+  // Returns `open` if the outcome cannot be known. REQUIRES: the record was found missing before read(), and the
+  // transaction is dated by this cell.
   Decision outcome() const;
   // False if settle() has called the transaction aborted, or may have.
   bool allows_commit() const;
@@ -43,6 +44,7 @@ class History {
   std::string transaction_;
   OutcomeFile file_;
   uint64_t generation_ = 0;
+  int64_t modified_ms_ = 0;
 };
 
 // The wall clock of this machine, or of the simulation, in milliseconds since 1970.

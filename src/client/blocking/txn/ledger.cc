@@ -99,7 +99,6 @@ chubby::Outcome<Ledger::Names> Ledger::read_names(const Handle& file, const Call
   auto names = parse_names(read->contents);
   if (!names) return chubby::failed(CallCode::bad_argument, path(kCellFile) + " does not contain a valid cell name");
   names->generation = read->stat.content_generation;
-  names->modified_ms = read->stat.modified_ms;
   return *std::move(names);
 }
 
@@ -180,10 +179,18 @@ chubby::Outcome<Decision> Ledger::decide(std::string_view transaction, Entry& en
     if (!somebody_changed_it(written.error())) return std::unexpected(written.error());
     auto now = find(transaction, call);
     if (!now) return std::unexpected(std::move(now.error()));
-    if (!*now) return History::read(client_, directory_, transaction, call).transform(&History::outcome);
+    if (!*now) return recall(transaction, call);
     entry = *std::move(*now);
   }
   return entry.record.state;
+}
+
+chubby::Outcome<Decision> Ledger::recall(std::string_view transaction, const CallOptions& call) const {
+  const auto known = names(call);
+  if (!known) return std::unexpected(known.error());
+  return History::read(client_, directory_, transaction, call).transform([&](const History& history) {
+    return is_dated_by(transaction, known->now) ? history.outcome() : history.listed();
+  });
 }
 
 chubby::Outcome<void> Ledger::write(const Entry& entry, const CallOptions& call) const {

@@ -32,7 +32,6 @@ class Ledger {
     std::string now;
     std::vector<std::string> former;
     uint64_t generation = 0;  // of the file
-    int64_t modified_ms = 0;  // wall clock of a master
   };
 
   // REQUIRES: the client outlives *this.
@@ -60,8 +59,11 @@ class Ledger {
   // Names of transactions.
   [[nodiscard]] chubby::Outcome<std::vector<std::string>> list(const blocking::CallOptions& call = {}) const;
   // Writes `decision` unless there is one: the first one counts. Returns what the record says. If the record is
-  // gone, returns the outcome that the cell remembers, or `open` if that cannot be known.
+  // gone, returns recall().
   [[nodiscard]] chubby::Outcome<Decision> decide(std::string_view transaction, Entry& entry, Decision decision,
+                                                 const blocking::CallOptions& call = {}) const;
+  // The outcome of a transaction whose record was found missing. Returns `open` if it cannot be known.
+  [[nodiscard]] chubby::Outcome<Decision> recall(std::string_view transaction,
                                                  const blocking::CallOptions& call = {}) const;
   // Writes what the record of this entry is by now. Fails if somebody else did.
   [[nodiscard]] chubby::Outcome<void> write(const Entry& entry, const blocking::CallOptions& call = {}) const;

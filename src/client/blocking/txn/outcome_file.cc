@@ -14,27 +14,27 @@ namespace {
 using commit::Decision;
 
 constexpr std::string_view kFirstLine = "conclave transaction outcomes 1";
-constexpr std::string_view kDatedSuffix = "c0c1";
+constexpr size_t kNamedCellDigits = 4;
 constexpr size_t kTimeDigits = 8;
 constexpr size_t kFileDigits = 3;
 constexpr int64_t kTimeMaxS = std::numeric_limits<uint32_t>::max();
 
-static_assert(kRandomDigits + kTimeDigits + kDatedSuffix.size() == commit::kTransactionDigits);
-
-int64_t start_or_zero_s(std::string_view transaction) {
-  return start_time_s(transaction).value_or(0);
-}
+static_assert(kRandomDigits + kTimeDigits + kNamedCellDigits == commit::kTransactionDigits);
 
 }  // namespace
 
-std::string dated_name(std::string_view random_digits, int64_t wall_s) {
-  CONCLAVE_ASSERT(random_digits.size() == kRandomDigits);
-  return fmt::format("{}{:08x}{}", random_digits, std::clamp<int64_t>(wall_s, 1, kTimeMaxS), kDatedSuffix);
+std::string dated_name(std::string_view random_digits, int64_t wall_s, std::string_view cell) {
+  CONCLAVE_ASSERT(random_digits.size() == kRandomDigits && commit::is_cell_name(cell));
+  return fmt::format("{}{:08x}{}", random_digits, std::clamp<int64_t>(wall_s, 1, kTimeMaxS),
+                     cell.substr(0, kNamedCellDigits));
 }
 
-std::optional<int64_t> start_time_s(std::string_view transaction) {
-  if (transaction.size() != commit::kTransactionDigits || !transaction.ends_with(kDatedSuffix)) return std::nullopt;
-  return parse_hex<uint32_t>(transaction.substr(kRandomDigits, kTimeDigits));
+bool is_dated_by(std::string_view transaction, std::string_view cell) {
+  return transaction.ends_with(cell.substr(0, kNamedCellDigits));
+}
+
+int64_t start_time_s(std::string_view transaction) {
+  return parse_hex<uint32_t>(transaction.substr(kRandomDigits, kTimeDigits)).value_or(0);
 }
 
 std::string OutcomeFile::name_for(std::string_view transaction) {
@@ -75,7 +75,7 @@ Decision OutcomeFile::find(std::string_view transaction) const {
 }
 
 bool OutcomeFile::may_have_dropped(std::string_view transaction, Decision decision) const {
-  return start_or_zero_s(transaction) <= (decision == Decision::committed ? committed_ : aborted_).horizon_s;
+  return start_time_s(transaction) <= (decision == Decision::committed ? committed_ : aborted_).horizon_s;
 }
 
 bool OutcomeFile::add(std::string_view transaction, Decision decision) {
@@ -87,11 +87,19 @@ bool OutcomeFile::add(std::string_view transaction, Decision decision) {
   Line& line = commits ? committed_ : aborted_;
   line.names.emplace_back(transaction);
   if (line.names.size() > (commits ? kCommittedMax : kAbortedMax)) {
-    const auto oldest = std::ranges::min_element(line.names, {}, start_or_zero_s);
-    line.horizon_s = std::max(line.horizon_s, start_or_zero_s(*oldest));
+    const auto oldest = std::ranges::min_element(line.names, {}, start_time_s);
+    line.horizon_s = std::max(line.horizon_s, start_time_s(*oldest));
     line.names.erase(oldest);
   }
   return true;
+}
+
+void OutcomeFile::drop_expired(int64_t wall_s) {
+  std::erase_if(committed_.names, [&](const std::string& name) {
+    if (start_time_s(name) >= wall_s - kCommitKeptS) return false;
+    committed_.horizon_s = std::max(committed_.horizon_s, start_time_s(name));
+    return true;
+  });
 }
 
 }  // namespace conclave::txn

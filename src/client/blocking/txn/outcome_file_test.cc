@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 
-#include "commit/names.h"
 #include "commit/record.h"
 
 namespace conclave::txn::outcome_file_test {
@@ -11,20 +10,24 @@ namespace {
 
 using commit::Decision;
 
+constexpr std::string_view kCell = "7d21aaaaaaaa";
+
 std::string begun_at(int64_t wall_s) {
-  return dated_name(fmt::format("3f9{:09x}", wall_s), wall_s);
+  return dated_name(fmt::format("3f9{:09x}", wall_s), wall_s, kCell);
 }
 
 // clients/python/tests/txn_test.py expects the same text.
 TEST(OutcomeFile, HasTheDocumentedFormat) {
-  const std::string committed = dated_name("3f9a0c11d2e4", 0x6b41486f), aborted = dated_name("3f9b7e05aa10", 5);
+  const std::string committed = dated_name("3f9a0c11d2e4", 0x6b41486f, kCell),
+                    aborted = dated_name("3f9b7e05aa10", 5, kCell);
   EXPECT_EQ(start_time_s(committed), 0x6b41486f);
-  EXPECT_EQ(start_time_s(std::string(commit::kTransactionDigits, 'a')), std::nullopt);
+  EXPECT_TRUE(is_dated_by(committed, kCell));
+  EXPECT_FALSE(is_dated_by(committed, "7d22aaaaaaaa"));
   OutcomeFile file;
   file.add(committed, Decision::committed);
   file.add(aborted, Decision::aborted);
   const std::string text =
-      "conclave transaction outcomes 1\ncommitted 0 3f9a0c11d2e46b41486fc0c1\naborted 0 3f9b7e05aa1000000005c0c1\n";
+      "conclave transaction outcomes 1\ncommitted 0 3f9a0c11d2e46b41486f7d21\naborted 0 3f9b7e05aa10000000057d21\n";
   EXPECT_EQ(file.to_text(), text);
   EXPECT_EQ(OutcomeFile::parse(text).value_or(OutcomeFile()).to_text(), text);
   EXPECT_EQ(OutcomeFile::name_for(committed), "3f9000000000000000000000");
@@ -48,6 +51,15 @@ TEST(OutcomeFile, DropsTheTransactionThatBeganFirstAndSaysSo) {
     EXPECT_EQ(file.may_have_dropped(begun_at(second), Decision::committed), is_dropped) << second;
     EXPECT_FALSE(file.may_have_dropped(begun_at(second), Decision::aborted));
   }
+}
+
+TEST(OutcomeFile, DropsCommitsAfterADayAndSaysSo) {
+  OutcomeFile file;
+  for (const int64_t second : {10, 11}) file.add(begun_at(second), Decision::committed);
+  file.drop_expired(OutcomeFile::kCommitKeptS + 11);
+  EXPECT_EQ(file.find(begun_at(10)), Decision::open);
+  EXPECT_TRUE(file.may_have_dropped(begun_at(10), Decision::committed));
+  EXPECT_EQ(file.find(begun_at(11)), Decision::committed);
 }
 
 TEST(OutcomeFile, ACommitReplacesAnAbortButNotTheReverse) {

@@ -17,6 +17,7 @@
 #include "base/assert.h"
 #include "client/blocking/client.h"
 #include "client/blocking/testing/stage.h"
+#include "client/blocking/txn/outcome_file.h"
 #include "client/blocking/txn/recovery.h"
 #include "client/blocking/txn/transaction.h"
 #include "client/chubby/fake.h"
@@ -320,7 +321,10 @@ class Program {
   void transfer() {
     wires_.clear();
     Transaction transaction(session_.client);
-    run_.begun.push_back(transaction.name());
+    const std::string& name = transaction.name();
+    if (const auto cell = Ledger(session_.client).cell({.timeout = kPatience}); cell && is_dated_by(name, *cell)) {
+      run_.begun.push_back(name);
+    }
     for (const auto& store : stores_) {
       if (run_.random.chance(1, 4)) continue;
       const auto wire = std::make_shared<Wire>();

@@ -53,8 +53,8 @@ chubby::Outcome<RecoveryReport> Recovery::round(const blocking::CallOptions& cal
     one.decision = written.value_or(Decision::open);
   }
   end(*names, others, &report);
-  let_go(committed, call, &report);
-  let_go(others, call, &report);
+  let_go(*names, committed, call, &report);
+  let_go(*names, others, call, &report);
   report.is_partial = places_.is_awaiting();
   return report;
 }
@@ -104,7 +104,11 @@ chubby::Outcome<bool> Recovery::judge(const Ledger::Names& names, Case& one, con
   const auto decision = ledger_.find(one.transaction, call).and_then([&](std::optional<Ledger::Entry> record) {
     one.record = std::move(record);
     if (one.record) return chubby::Outcome<Decision>(one.record->record.state);
-    return one.branches.empty() ? Decision::open : recall(one.transaction, call);
+    if (one.branches.empty()) return chubby::Outcome<Decision>(Decision::open);
+    // Programs of release 0.3.0 and earlier list nothing. They delete the record of an abort even if a branch is still
+    // prepared, and rely on recovery to roll that branch back.
+    const bool is_dated = is_dated_by(one.transaction, one.branches.front().branch->cell);
+    return is_dated ? ledger_.recall(one.transaction, call) : Decision::aborted;
   });
   if (!decision && decision.error().code == chubby::CallCode::bad_argument) {
     report->troubles.push_back({.where = one.transaction, .why = decision.error().message});
@@ -133,15 +137,6 @@ chubby::Outcome<bool> Recovery::judge(const Ledger::Names& names, Case& one, con
   if (one.decision != Decision::open || abandoned || known >= one.record->record.timeout) return true;
   report->open.push_back(one.transaction);
   return false;
-}
-
-// Programs of release 0.3.0 and earlier delete the record of an abort even if a branch is still prepared, and rely on
-// recovery to roll that branch back.
-chubby::Outcome<Decision> Recovery::recall(const std::string& transaction, const blocking::CallOptions& call) const {
-  return History::read(client_, options_.directory, transaction, call).transform([&](const History& history) {
-    const Decision outcome = history.outcome();
-    return outcome == Decision::open && !start_time_s(transaction) ? Decision::aborted : outcome;
-  });
 }
 
 // In each session anew: a restore ends them all.
@@ -238,7 +233,8 @@ void Recovery::end(const Ledger::Names& names, std::vector<Case>& cases, Recover
 
 // A record stays until every database has confirmed the end of its branch, and its outcome is listed in the history.
 // What fails here is done by the next round.
-void Recovery::let_go(std::vector<Case>& cases, const blocking::CallOptions& call, RecoveryReport* report) const {
+void Recovery::let_go(const Ledger::Names& names, std::vector<Case>& cases, const blocking::CallOptions& call,
+                      RecoveryReport* report) const {
   const int64_t now_ms = wall_clock_ms(*core_);
   for (Case& one : cases) {
     // A record that is still `open` was deleted by another process before this round could decide it.
@@ -249,8 +245,13 @@ void Recovery::let_go(std::vector<Case>& cases, const blocking::CallOptions& cal
       if (one.changed) ledger_.save(*std::move(one.record));
       continue;
     }
-    auto history = History::read(client_, options_.directory, one.transaction, call);
-    const auto listed = history.and_then([&](History& read) { return read.add(one.decision, call); });
+    const auto has_dated = [&](const std::string& cell) { return is_dated_by(one.transaction, cell); };
+    chubby::Outcome<void> listed;
+    if (has_dated(names.now) || std::ranges::any_of(names.former, has_dated)) {
+      listed = History::read(client_, options_.directory, one.transaction, call).and_then([&](History history) {
+        return history.add(one.decision, call);
+      });
+    }
     if (listed) {
       ledger_.forget(*std::move(one.record));
       continue;

@@ -87,12 +87,11 @@ class Recovery {
   // open is to be aborted.
   chubby::Outcome<bool> judge(const Ledger::Names& names, Case& one, const blocking::CallOptions& call,
                               RecoveryReport* report);
-  // The outcome of a transaction without a record. Returns `open` if it cannot be known.
-  chubby::Outcome<Decision> recall(const std::string& transaction, const blocking::CallOptions& call) const;
   void end(const Ledger::Names& names, std::vector<Case>& cases, RecoveryReport* report);
   // Why a branch of this member that nobody sees may be prepared all the same. Empty: it has ended.
   std::string doubt(const Record& record, const Member& member) const;
-  void let_go(std::vector<Case>& cases, const blocking::CallOptions& call, RecoveryReport* report) const;
+  void let_go(const Ledger::Names& names, std::vector<Case>& cases, const blocking::CallOptions& call,
+              RecoveryReport* report) const;
   // Whether the cell has come back from a backup since databases know it by this name. Then it has another one now.
   chubby::Outcome<bool> look_for_restore(const Ledger::Names& names, const blocking::CallOptions& call);
 

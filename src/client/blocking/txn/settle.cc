@@ -9,8 +9,6 @@
 namespace conclave::txn {
 namespace {
 
-constexpr int64_t kClockSkewS = 60;  // allowed between a program and the cell
-
 struct Verdict {
   Decision decision = Decision::open;
   uint64_t generation = 0;  // of the file that holds it
@@ -19,7 +17,7 @@ struct Verdict {
 // Aborts the transaction unless it is decided. Without a record, its program may yet call commit(), so the abort is
 // listed in the history first. It holds if the record is still missing afterwards, and no commit has replaced it.
 chubby::Outcome<Verdict> abort_if_undecided(const blocking::Client& client, const std::string& directory,
-                                            std::string_view name, bool is_directory_used,
+                                            std::string_view name, const std::optional<Ledger::Names>& names,
                                             const blocking::CallOptions& call) {
   const Ledger ledger(client, directory);
   for (bool is_fenced = false;; is_fenced = true) {
@@ -30,22 +28,19 @@ chubby::Outcome<Verdict> abort_if_undecided(const blocking::Client& client, cons
       if (!decision) return std::unexpected(decision.error());
       if ((*found)->record.state != Decision::open) return Verdict{*decision, (*found)->generation};
     }
-    if (!is_directory_used) return Verdict();
+    if (!names) return Verdict();
     auto history = History::read(client, directory, name, call);
     if (!history) return std::unexpected(std::move(history.error()));
-    const Decision outcome = history->outcome();
+    const Decision outcome = is_dated_by(name, names->now) ? history->outcome() : history->listed();
     if (outcome != Decision::aborted || is_fenced) return Verdict{outcome, history->generation()};
     if (auto added = history->add(Decision::aborted, call); !added) return std::unexpected(std::move(added.error()));
   }
 }
 
-// A cell that was restored from a backup, or filled by an import, lacks the commits since the copy was made.
+// A cell that was restored from a backup lacks the commits since then. Recovery gives it a new name once it notices.
 bool may_lack_commit(const Ledger::Names& names, std::string_view name, const Verdict& verdict) {
-  if (verdict.generation >= names.generation + kRestoreLeap) return true;  // Recovery has not noticed the restore yet.
-  const std::optional<int64_t> start_s = start_time_s(name);
-  const int64_t named_s = names.modified_ms / 1000;
-  if (names.former.empty()) return start_s && *start_s + kClockSkewS < named_s;
-  return !start_s || *start_s - kClockSkewS <= named_s;
+  return verdict.generation >= names.generation + kRestoreLeap ||
+         (!names.former.empty() && !is_dated_by(name, names.now));
 }
 
 }  // namespace
@@ -57,7 +52,7 @@ chubby::Outcome<Outcome> settle(const blocking::Client& client, std::string_view
   }
   const auto names = Ledger(client, options.directory).find_names(call);
   if (!names) return std::unexpected(names.error());
-  const auto verdict = abort_if_undecided(client, options.directory, name, names->has_value(), call);
+  const auto verdict = abort_if_undecided(client, options.directory, name, *names, call);
   if (!verdict) return std::unexpected(verdict.error());
   if (verdict->decision == Decision::committed) return Outcome::committed;
   const bool is_certain = verdict->decision == Decision::aborted && *names && !may_lack_commit(**names, name, *verdict);

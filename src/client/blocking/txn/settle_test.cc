@@ -22,9 +22,10 @@ class SettleTest : public TwoStoresTest {
   }
   // Lists later transactions in the same file until it has dropped this one.
   void crowd_out(const std::string& name, Decision decision) {
-    const int64_t later_s = start_time_s(name).value_or(0) + 1;
+    const int64_t later_s = start_time_s(name) + 1;
     for (size_t i = 0; i < OutcomeFile::kCommittedMax; ++i) {
-      const std::string other = dated_name(fmt::format("{}{:09x}", name.substr(0, 3), i), later_s);
+      const std::string other =
+          dated_name(fmt::format("{}{:09x}", name.substr(0, 3), i), later_s, Ledger(*a).cell().value());
       ASSERT_TRUE(History::read(*a, kDirectory, other, {}).value().add(decision, {}));
     }
   }
@@ -42,7 +43,7 @@ TEST_F(SettleTest, ACommitIsRememberedAfterItsRecordIsDeleted) {
 }
 
 TEST_F(SettleTest, RecoveryListsACommitBeforeItDeletesTheRecord) {
-  const std::string name(kTransactionDigits, 'a');
+  const std::string name = begin()->name();
   ASSERT_TRUE(Ledger(*a).create(name, {.state = Decision::committed, .members = {{.database = "a", .ended = true}}}));
   round(recovery({}, {.kept = Duration()}));
   ASSERT_THAT(records(), IsEmpty());
@@ -103,11 +104,25 @@ TEST_F(SettleTest, AProgramOfAnEarlierReleaseLeavesNoEvidence) {
   EXPECT_EQ(verdict(std::string(kTransactionDigits, 'a')), Outcome::unknown);
 }
 
-TEST_F(SettleTest, AnUnusedDirectoryKnowsNothing) {
+TEST_F(SettleTest, AnotherDirectoryKnowsNothing) {
   const auto transaction = begin();
   ASSERT_TRUE(transaction->commit().everywhere);
   EXPECT_EQ(txn::settle(*b, transaction->name(), {.directory = "/mistyped"}).value(), Outcome::unknown);
   EXPECT_FALSE(b->open("/mistyped"));
+  const auto elsewhere = begin({.directory = "/billing"});
+  ASSERT_TRUE(elsewhere->commit().everywhere);
+  EXPECT_EQ(verdict(elsewhere->name()), Outcome::unknown);
+  EXPECT_EQ(txn::settle(*b, elsewhere->name(), {.directory = "/billing"}).value(), Outcome::committed);
+}
+
+TEST_F(SettleTest, ANameThatWasDrawnWithoutTheCellCannotCommit) {
+  Transaction named(*a), unnamed(*a);
+  on_loop([&] { fake_a->expire(); });
+  EXPECT_TRUE(is_transaction_name(named.name()));
+  EXPECT_FALSE(unnamed.enlist(std::make_unique<FakeParticipant>(alice)));
+  a->restart();
+  EXPECT_FALSE(named.enlist(std::make_unique<FakeParticipant>(alice)));
+  EXPECT_TRUE(unnamed.enlist(std::make_unique<FakeParticipant>(alice)));
 }
 
 }  // namespace

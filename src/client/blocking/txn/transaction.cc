@@ -35,11 +35,25 @@ std::string_view to_string(Outcome outcome) {
 }
 
 Transaction::Transaction(const blocking::Client& client, Options options)
-    : client_(client),
-      ledger_(client, options.directory),
-      options_(std::move(options)),
-      core_(client.core()),
-      name_(dated_name(random_digits(*core_, kRandomDigits), wall_clock_ms(*core_) / 1000)) {}
+    : client_(client), ledger_(client, options.directory), options_(std::move(options)), core_(client.core()) {}
+
+// Without an answer from the cell, the name belongs to no cell, and the transaction cannot enlist anything.
+const std::string& Transaction::name() const {
+  if (!name_.empty()) return name_;
+  if (auto named = draw_name(); !named) {
+    name_ = random_digits(*core_, kTransactionDigits);
+    cell_ = std::unexpected(std::move(named.error()));
+  }
+  return name_;
+}
+
+Result<> Transaction::draw_name() const {
+  auto cell = ledger_.cell({.timeout = options_.timeout});
+  if (!cell) return fail(ErrorKind::unavailable, words(cell.error()));
+  name_ = dated_name(random_digits(*core_, kRandomDigits), wall_clock_ms(*core_) / 1000, *cell);
+  cell_ = *std::move(cell);
+  return {};
+}
 
 Transaction::~Transaction() {
   roll_back();
@@ -48,13 +62,12 @@ Transaction::~Transaction() {
 Result<> Transaction::enlist(std::unique_ptr<Participant> participant) {
   if (result_) return fail(ErrorKind::closed, "the transaction has already ended");
   if (parts_.size() == kBranchesMax) return fail(ErrorKind::limit, "too many databases in one transaction");
-  if (cell_.empty()) {
-    auto cell = ledger_.cell({.timeout = options_.timeout});
-    if (!cell) return fail(ErrorKind::unavailable, words(cell.error()));
-    cell_ = *std::move(cell);
+  if (name_.empty()) {
+    if (auto named = draw_name(); !named) return named;
   }
+  if (!cell_) return std::unexpected(cell_.error());
   const auto number = static_cast<uint32_t>(parts_.size() + 1);
-  auto database = participant->begin({.cell = cell_, .transaction = name_, .number = number});
+  auto database = participant->begin({.cell = *cell_, .transaction = name_, .number = number});
   if (!database) return std::unexpected(std::move(database.error()));
   for (size_t i = 0; i < parts_.size(); ++i) {
     if (databases_[i] != *database || !are_copies(parts_[i].participant->run(), participant->run())) continue;
@@ -165,8 +178,8 @@ Decision Transaction::decide() {
     if (!found) continue;
     if (*found) {
       *entry_ = *std::move(*found);
-    } else if (const auto history = History::read(client_, options_.directory, name_, {.timeout = rest()})) {
-      return history->outcome();
+    } else if (const auto outcome = ledger_.recall(name_, {.timeout = rest()})) {
+      return *outcome;
     }
   }
   return Decision::open;

@@ -60,8 +60,9 @@ class Transaction {
   Transaction(const Transaction&) = delete;
   Transaction& operator=(const Transaction&) = delete;
 
-  // By which settle() and `conclave txn show` know it.
-  const std::string& name() const { return name_; }
+  // By which settle() and `conclave txn show` know it. Before the first enlist(), this call asks the cell for its
+  // name. If the cell does not answer then, every enlist() fails.
+  const std::string& name() const;
   // What is done on the connection from now on belongs to the transaction. Errors: the cell does not answer, or the
   // database is not set up for this; then the connection is as it was. Or it is a copy of another one in the
   // transaction; then what the connection had begun is rolled back.
@@ -78,6 +79,7 @@ class Transaction {
   };
   using Use = Result<> (*)(Part&, Decision decision);
 
+  Result<> draw_name() const;
   Ended run_protocol();
   bool make_record();
   bool prepare(std::optional<History>* history);
@@ -92,8 +94,8 @@ class Transaction {
   const Ledger ledger_;
   const Options options_;
   const std::shared_ptr<blocking::Core> core_;
-  const std::string name_;
-  std::string cell_;
+  mutable std::string name_;  // empty until it is needed
+  mutable Result<std::string> cell_;
   std::vector<Part> parts_;
   std::vector<std::string> databases_;  // their names
   std::optional<Ledger::Entry> entry_;

@@ -115,18 +115,20 @@ class MariadbDatabase final : public Database {
   }
   std::string run() const override { return run_; }
 
-  // Semi-synchronous replication becomes asynchronous after its timeout, which is 10 s by default.
+  // Semi-synchronous replication becomes asynchronous after its timeout, which is 10 s by default. With the default
+  // wait point, XA PREPARE does not wait for a replica at all.
   std::string replication_risk() override {
     const auto rows = ask(connection_.get(),
                           "SELECT @@GLOBAL.rpl_semi_sync_master_enabled OR SUM(VARIABLE_NAME = 'SLAVES_CONNECTED' AND "
                           "VARIABLE_VALUE <> '0'), SUM(VARIABLE_VALUE = 'ON') AND "
+                          "@@GLOBAL.rpl_semi_sync_master_wait_point = 'AFTER_SYNC' AND "
                           "@@GLOBAL.rpl_semi_sync_master_wait_no_slave AND @@GLOBAL.rpl_semi_sync_master_timeout >= "
                           "86400000 FROM information_schema.GLOBAL_STATUS WHERE VARIABLE_NAME IN ('SLAVES_CONNECTED', "
                           "'RPL_SEMI_SYNC_MASTER_STATUS')");
     if (!rows || rows->front()[0] != "1" || rows->front()[1] == "1") return {};
     return "replication is asynchronous or can become so, and a failover can then lose this database's half of a "
-           "committed transaction: turn on rpl_semi_sync_master_enabled and rpl_semi_sync_master_wait_no_slave, and "
-           "set rpl_semi_sync_master_timeout to at least 86400000";
+           "committed transaction: set rpl_semi_sync_master_enabled=ON, rpl_semi_sync_master_wait_point=AFTER_SYNC, "
+           "rpl_semi_sync_master_wait_no_slave=ON and rpl_semi_sync_master_timeout=86400000";
   }
 
   // FORMAT='SQL' gives 'GLOBAL','BRANCH' as XA statements take them; ours need no hexadecimal digits.

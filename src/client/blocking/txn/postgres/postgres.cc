@@ -37,7 +37,7 @@ constexpr int kVersionOfChain = 120'000;  // ROLLBACK AND CHAIN
 // A session that does not wait for synchronous standbys must still wait for them when it prepares.
 constexpr std::string_view kBeforePrepare =
     "SELECT CAST(CASE pg_catalog.current_setting('conclave.branch', true) WHEN '{}' THEN '0' "
-    "ELSE 'a COMMIT or ROLLBACK statement ended the enlisted transaction' END AS int), "
+    "ELSE 'the enlisted transaction ran COMMIT, ROLLBACK or RESET ALL' END AS int), "
     "CASE WHEN pg_catalog.current_setting('synchronous_commit') IN ('off', 'local') "
     "THEN pg_catalog.set_config('synchronous_commit', 'on', true) END";
 
