@@ -4,16 +4,15 @@ import contextlib
 import http.client
 import itertools
 import re
-import shutil
 import threading
 import time
 import urllib.error
 import urllib.request
 from typing import NamedTuple
 
-from harness.cache import cached
 from harness.cases import expect
 from harness.cell import ROOT, EnsembleError
+from harness.conda import conda_package  # noqa: F401 (the applications import it from here)
 from processes import DEADLINE_S, JAVA_OPTIONS, Processes, output, until
 from services import PASSWORD, USER
 
@@ -48,14 +47,6 @@ class Scenario(NamedTuple):
     faults: str
     setup: dict = {}  # fields of services.Setup
     security: str = ""  # "plain" or "secure"; by default both
-
-
-def conda_package(name, version):
-    def fill(folder):
-        expect(shutil.which("micromamba"), f"micromamba is needed to install {name} from conda-forge")
-        folder.rmdir()
-        output("micromamba", "create", "-y", "-q", "--no-deps", "-p", folder, "-c", "conda-forge", f"{name}={version}")
-    return cached(f"applications/{name}-{version}", fill)
 
 
 def common(one, two):

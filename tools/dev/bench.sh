@@ -55,8 +55,8 @@ cmd_bench() {
       as_root "$PYTHON" -B "$ROOT/tests/applications/partial_failures.py" "${@:2}"
     return
   fi
-  if [[ ${1:-} == links ]]; then
-    setup_groups bench && build_preset release conclave && as_root "$PYTHON" -B "$ROOT/tools/bench/links.py" "${@:2}"
+  if [[ ${1:-} == links || ${1:-} == discovery || ${1:-} == resolvers ]]; then
+    setup_groups bench && build_preset release conclave && as_root "$PYTHON" -B "$ROOT/tools/bench/$1.py" "${@:2}"
     return
   fi
   if [[ ${1:-} == images ]]; then
