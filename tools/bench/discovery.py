@@ -92,7 +92,8 @@ class Trial:
         self.rows[title] = {client: str(max(servers.count(None), sent[client] - sum(map(bool, servers))))
                             for client, servers in served.items()}
         self.rows[title]["Prometheus"] = f"{len(targets - lost)} + {len(targets & lost)}"
-        print(f"{type(self.site).__name__}, {len(self.site.homes)}: {title}: {self.rows[title]}", file=sys.stderr, flush=True)
+        print(f"{type(self.site).__name__}, {len(self.site.homes)}: {title}: {self.rows[title]}",
+              file=sys.stderr, flush=True)
         return served
 
     def steady(self) -> list[int]:
