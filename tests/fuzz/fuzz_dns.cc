@@ -4,8 +4,8 @@
 #include <algorithm>
 #include <variant>
 
-#include "frontend/dns/answer_writer.h"
-#include "frontend/dns/record_text.h"
+#include "frontend/dns/message/answer_writer.h"
+#include "frontend/dns/message/record_text.h"
 #include "frontend/dns/testing/dns.h"
 #include "frontend/dns/zone.h"
 #include "input.h"

@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "base/log.h"
-#include "frontend/dns/answer_writer.h"
+#include "frontend/dns/message/answer_writer.h"
 
 namespace conclave::frontend::dns {
 namespace {

@@ -10,7 +10,7 @@
 #include "base/random.h"
 #include "client/chubby/lock_service.h"
 #include "env/clock.h"
-#include "frontend/dns/message.h"
+#include "frontend/dns/message/message.h"
 #include "frontend/dns/registry_zone.h"
 #include "frontend/dns/zone_tree.h"
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "frontend/dns/message.h"
+#include "frontend/dns/message/message.h"
 
 namespace conclave::frontend::dns {
 namespace {

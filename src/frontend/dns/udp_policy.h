@@ -11,7 +11,7 @@
 #include <string>
 
 #include "base/time.h"
-#include "frontend/dns/answer_writer.h"
+#include "frontend/dns/message/answer_writer.h"
 
 namespace conclave::frontend::dns {
 

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "base/result.h"
-#include "frontend/dns/name.h"
+#include "frontend/dns/message/name.h"
 
 namespace conclave::frontend::dns {
 

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "client/chubby/types.h"
-#include "frontend/dns/record_text.h"
+#include "frontend/dns/message/record_text.h"
 
 namespace conclave::frontend::dns {
 

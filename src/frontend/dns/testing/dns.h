@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "frontend/dns/message.h"
+#include "frontend/dns/message/message.h"
 
 namespace conclave::frontend::dns {
 

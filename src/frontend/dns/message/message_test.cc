@@ -1,10 +1,10 @@
-#include "frontend/dns/message.h"
+#include "frontend/dns/message/message.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include "base/random.h"
-#include "frontend/dns/answer_writer.h"
+#include "frontend/dns/message/answer_writer.h"
 #include "frontend/dns/testing/dns.h"
 
 namespace conclave::frontend::dns {

@@ -1,4 +1,4 @@
-#include "frontend/dns/answer_writer.h"
+#include "frontend/dns/message/answer_writer.h"
 
 #include <algorithm>
 #include <array>

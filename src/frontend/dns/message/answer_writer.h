@@ -4,7 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "frontend/dns/message.h"
+#include "frontend/dns/message/message.h"
 
 namespace conclave::frontend::dns {
 

@@ -1,4 +1,4 @@
-#include "frontend/dns/record_text.h"
+#include "frontend/dns/message/record_text.h"
 
 #include <algorithm>
 #include <fmt/format.h>

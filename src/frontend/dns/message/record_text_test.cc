@@ -1,4 +1,4 @@
-#include "frontend/dns/record_text.h"
+#include "frontend/dns/message/record_text.h"
 
 #include <fmt/format.h>
 #include <gmock/gmock.h>

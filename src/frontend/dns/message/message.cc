@@ -1,4 +1,4 @@
-#include "frontend/dns/message.h"
+#include "frontend/dns/message/message.h"
 
 #include <fmt/format.h>
 #include <ldns/ldns.h>

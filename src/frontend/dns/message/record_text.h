@@ -14,7 +14,7 @@
 #include <string_view>
 #include <vector>
 
-#include "frontend/dns/message.h"
+#include "frontend/dns/message/message.h"
 
 namespace conclave::frontend::dns {
 

@@ -1,4 +1,4 @@
-#include "frontend/dns/name.h"
+#include "frontend/dns/message/name.h"
 
 #include <algorithm>
 #include <fmt/format.h>

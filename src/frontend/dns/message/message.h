@@ -11,7 +11,7 @@
 
 #include "base/bytes.h"
 #include "base/result.h"
-#include "frontend/dns/name.h"
+#include "frontend/dns/message/name.h"
 
 namespace conclave::frontend::dns {
 
