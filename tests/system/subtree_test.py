@@ -102,7 +102,10 @@ def case_round_trip(hosts: str, zk: Any, directory: pathlib.Path) -> None:
     exported = {json.loads(line)["path"] for line in good(hosts, "export", "/").splitlines()}
     expect(exported.isdisjoint(state) and exported.issuperset(others), f"{exported}")
     (bare := file.with_name("bare.jsonl")).write_text('{"path":"/txn","data":""}\n{"path":"/billing","data":""}\n')
+    with bare.open("a") as out:  # Release 0.3.0 exports these nodes.
+        out.writelines(json.dumps({"path": path, "data": "earlier"}) + "\n" for path in state)
     good(hosts, "import", "--delete", "--yes", bare)
+    expect(all(zk.get(path)[0] != b"earlier" for path in state), "the state of transactions was overwritten")
     expect(all(map(zk.exists, state)) and not any(map(zk.exists, others)), "--delete keeps only what recovery needs")
 
     expect("were equal" in good(hosts, "import", file) and text == good(hosts, "export", "/app"), "import changes it")

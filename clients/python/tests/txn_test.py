@@ -157,6 +157,13 @@ class TransactionTest(unittest.TestCase):
             self.assertEqual(transaction.commit().outcome, Outcome.ABORTED)
         self.assertEqual(self.alice.steps, ["prepared", "rolled back"] * 2)
 
+    def test_a_transaction_that_was_called_unknown_cannot_commit_later(self) -> None:
+        transaction = self.begin()
+        with mock.patch("time.time", return_value=time.time() + 3_601):
+            for _ in range(2):
+                self.assertEqual(settle(self.other, transaction.name), Outcome.UNKNOWN)
+        self.assertEqual(transaction.commit().outcome, Outcome.ABORTED)
+
     def test_a_commit_that_overtakes_settle_is_reported(self) -> None:
         transaction = self.begin()
         self.other.before = lambda method: method == "SetContents" and not self.alice.steps and transaction.commit()

@@ -15,6 +15,7 @@
 #include "admin/subtree/read_tree.h"
 #include "admin/subtree/references.h"
 #include "admin/subtree/text_file.h"
+#include "admin/subtree/transaction_state.h"
 #include "base/printing/json.h"
 #include "base/printing/printable.h"
 #include "cli/command/output.h"
@@ -76,6 +77,14 @@ class Import {
           fmt::format("{} is not imported: if the node existed, ClickHouse would send requests that only ClickHouse "
                       "Keeper supports",
                       path));
+    }
+    const TransactionState transactions(wanted_);
+    if (const size_t count =
+            std::erase_if(wanted_, [&](const auto& one) { return transactions.contains(one.first); })) {
+      say(
+          fmt::format("{} nodes with the state of transactions across databases are not imported, because recovery "
+                      "could then roll back committed transactions",
+                      count));
     }
     if (wanted_.empty()) return refuse(name, Error{.message = "nothing to import: all input nodes were skipped"});
     for (int attempt = 1;; ++attempt) {

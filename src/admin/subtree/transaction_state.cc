@@ -1,6 +1,5 @@
 #include "admin/subtree/transaction_state.h"
 
-#include "commit/names.h"
 #include "commit/record.h"
 #include "state/tree/path.h"
 
@@ -16,10 +15,8 @@ bool is_in_history(std::string_view path) {
 
 }  // namespace
 
-TransactionState::TransactionState(const subtree::TreeNodes& nodes) : directories_{commit::kDirectory} {
-  for (const auto& [path, node] : nodes) {
-    if (is_in_history(path)) directories_.emplace(state::parent_path(state::parent_path(path)));
-  }
+void TransactionState::notice(std::string_view path) {
+  if (is_in_history(path)) directories_.emplace(state::parent_path(state::parent_path(path)));
 }
 
 bool TransactionState::contains(std::string_view path) const {

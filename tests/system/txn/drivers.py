@@ -286,6 +286,38 @@ def orm_hooks(pair):
     pair.check()
 
 
+def orm_nested(pair):
+    """An inner transaction must not prepare what an outer one has written."""
+    for engines in pair.engines():
+        with pair.entry(True) as number, orm.Session(engines[0]) as first, orm.Session(engines[1]) as second, \
+                pair.begin() as outer:
+            enlist(outer, first, second)
+            for session, kind in (first, txn.postgres), (second, txn.mariadb):
+                session.execute(sqlalchemy.insert(Entry).values(id=number))
+                with raises(Exception, "already enlisted|XAER_RMFAIL"), pair.begin() as inner:
+                    inner.enlist(kind(session))
+    pair.check()
+
+
+def orm_lost_confirmation(pair):
+    """A Session whose connection is lost after the decision still ends as committed."""
+    for engines in pair.engines():
+        with pair.entry(True) as number, orm.Session(engines[0]) as first, orm.Session(engines[1]) as second, \
+                pair.begin() as transaction:
+            hooks, participant = [], txn.postgres(first)
+            for name in "after_commit", "after_rollback":
+                sqlalchemy.event.listen(first, name, lambda _, name=name, hooks=hooks: hooks.append(name))
+            participant.end = lambda commit, end=participant.end, cut=participant.interrupt: (end(commit), cut(), 1 / 0)
+            transaction.enlist(participant)
+            transaction.enlist(txn.mariadb(second))
+            first.add(entry := Entry(id=number))
+            second.add(Entry(id=number))
+            expect(not transaction.commit().everywhere and hooks == ["after_commit"], f"{hooks}")
+            expect(entry.id == number and entry in first, "the object is saved, and loaded on a new connection")
+        pair.client.delete(f"/txn/{transaction.name}")
+    pair.check()
+
+
 def orm_after_rollback(pair):
     """A program that rolls one side back and carries on must not write outside the transaction."""
     for engines in pair.engines(isolation_level="AUTOCOMMIT"):
@@ -301,4 +333,4 @@ def orm_after_rollback(pair):
 
 
 CASES = {case.__name__: case for case in (driver_options, pools, reconnects, refusals, orm_without_flush, orm_lifecycle,
-                                          orm_hooks, orm_after_rollback)}
+                                          orm_hooks, orm_nested, orm_lost_confirmation, orm_after_rollback)}

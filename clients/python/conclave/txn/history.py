@@ -64,15 +64,26 @@ class History:
             self._names[outcome].append(self._transaction)
             if len(self._names[outcome]) > NAMES_MAX[outcome]:
                 self._drop(outcome, min(self._names[outcome], key=start_time_s))
-            lines = (" ".join([one.value, str(self._horizons_s[one]), *self._names[one]]) + "\n" for one in NAMES_MAX)
-            text = FIRST_LINE + "".join(lines)
-            try:
-                self.generation = run(self._node.write(text.encode(), self.generation, until_s))
+            if self._save(until_s):  # The entry may have been dropped at once.
                 return
-            except CallError as error:
-                if error.code not in (Code.GENERATION_MISMATCH, Code.REFUSED_BEFORE):
-                    raise
+
+    def block(self, until_s: Optional[float]) -> None:
+        """Keeps the transaction from committing, without claiming that it has not: it counts as a dropped abort."""
+        while not self._may_have_dropped(Outcome.ABORTED):
+            self._horizons_s[Outcome.ABORTED] = start_time_s(self._transaction)
+            self._save(until_s)
+
+    def _save(self, until_s: Optional[float]) -> bool:
+        """Writes the file. If another process has changed it, reads it again and returns False."""
+        lines = (" ".join([one.value, str(self._horizons_s[one]), *self._names[one]]) + "\n" for one in NAMES_MAX)
+        try:
+            self.generation = run(self._node.write((FIRST_LINE + "".join(lines)).encode(), self.generation, until_s))
+        except CallError as error:
+            if error.code not in (Code.GENERATION_MISMATCH, Code.REFUSED_BEFORE):
+                raise
             self._load(until_s)
+            return False
+        return True
 
     def _drop(self, outcome: Outcome, name: str) -> None:
         self._horizons_s[outcome] = max(self._horizons_s[outcome], start_time_s(name))

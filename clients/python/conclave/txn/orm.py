@@ -184,11 +184,16 @@ class _Connection(_Flushing):
         if transaction is None:
             return
         try:
-            (transaction.commit if outcome == Outcome.COMMITTED and is_usable else transaction.rollback)()
+            commits = outcome == Outcome.COMMITTED and (is_usable or self._detach(transaction))
+            (transaction.commit if commits else transaction.rollback)()
         except Exception:  # An exception would make the program believe that nothing was committed.
             logging.getLogger("conclave").exception("SQLAlchemy failed after the transaction was %s", outcome.value)
             with contextlib.suppress(Exception):
                 transaction.close()
+
+    def _detach(self, transaction: Any) -> bool:
+        """Returns whether SQLAlchemy's transaction can now commit without the lost connection."""
+        return False
 
 
 class _Session(_Connection):
@@ -205,3 +210,9 @@ class _Session(_Connection):
         # This runs the before_commit hooks, releases savepoints, and flushes.
         self._target.get_transaction()._prepare_impl()
         super().seal()
+
+    def _detach(self, transaction: Any) -> bool:
+        for connection, of_connection, _, is_owned in set(transaction._connections.values()):
+            (connection if is_owned else of_connection).close()
+        transaction._connections.clear()
+        return True

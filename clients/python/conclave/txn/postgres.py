@@ -61,6 +61,8 @@ class _Postgres(Participant):
             if not joins:
                 connection.tpc_begin(branch.name)
                 self._begun = True
+            elif self._ask("SELECT pg_catalog.current_setting('conclave.branch', true)")[0]:
+                raise RuntimeError("the connection is already enlisted in a transaction")
             system, database, process, prepared_max, self.run, self._role = self._ask(
                 "SELECT system_identifier::text, pg_catalog.current_database(), pg_catalog.pg_backend_pid()::text, "
                 "pg_catalog.current_setting('max_prepared_transactions') AS prepared_max, "

@@ -1,9 +1,10 @@
 """The outcome of a transaction, for a program that did not see it. The protocol page explains why it is safe."""
+import time
 from typing import Optional, Tuple
 
 from ..backend import HasBackend
 from .ledger import Entry, Ledger
-from .record import DIRECTORY, TRANSACTION_NAME, Outcome, is_dated_by, state_in
+from .record import DIRECTORY, TRANSACTION_NAME, Outcome, is_dated_by, start_time_s, state_in
 
 RESTORE_LEAP = 1 << 53  # Generations that differ by this much have a restore between them.
 
@@ -43,10 +44,18 @@ def _abort_if_undecided(ledger: Ledger, name: str, cell_file: Optional[Entry],
             return Outcome.UNKNOWN, 0
         with ledger.history(name, until_s) as history:
             outcome = history.outcome(cell_file.text)
-            if outcome != Outcome.ABORTED or is_fenced:
+            if outcome == Outcome.ABORTED and not is_fenced:
+                history.add(outcome, until_s)
+            elif outcome == Outcome.UNKNOWN and not is_fenced and _may_block(cell_file, name):
+                history.block(until_s)
+            else:
                 return outcome, history.generation
-            history.add(Outcome.ABORTED, until_s)
         is_fenced = True
+
+
+def _may_block(cell_file: Entry, name: str) -> bool:
+    """Blocking also stops transactions of the same file that began earlier, so the start time must have passed."""
+    return any(is_dated_by(name, cell) for cell in cell_file.text.split()) and start_time_s(name) <= time.time()
 
 
 def _may_lack_commit(cell_file: Entry, name: str, generation: int) -> bool:

@@ -64,7 +64,7 @@ chubby::Outcome<void> History::add(Decision decision, const CallOptions& call) {
   for (;;) {
     OutcomeFile changed = file_;
     changed.drop_expired(modified_ms_ / 1000);  // This is the cell's clock, because a program's may be wrong.
-    if (!changed.add(transaction_, decision)) return {};
+    if (!(decision == Decision::open ? changed.block(transaction_) : changed.add(transaction_, decision))) return {};
     const auto written = handle_.set_contents(changed.to_text(), generation_, call);
     if (written) {
       file_ = std::move(changed);

@@ -31,7 +31,8 @@ class History {
   bool allows_commit() const;
   uint64_t generation() const { return generation_; }
 
-  // Lists the transaction, and retries if others change the file meanwhile.
+  // Lists the transaction, and retries if others change the file meanwhile. With `open`, it only keeps the
+  // transaction from committing.
   [[nodiscard]] chubby::Outcome<void> add(Decision decision, const blocking::CallOptions& call);
 
  private:

@@ -94,6 +94,12 @@ bool OutcomeFile::add(std::string_view transaction, Decision decision) {
   return true;
 }
 
+bool OutcomeFile::block(std::string_view transaction) {
+  if (may_have_dropped(transaction, Decision::aborted)) return false;
+  aborted_.horizon_s = start_time_s(transaction);
+  return true;
+}
+
 void OutcomeFile::drop_expired(int64_t wall_s) {
   std::erase_if(committed_.names, [&](const std::string& name) {
     if (start_time_s(name) >= wall_s - kCommitKeptS) return false;

@@ -47,6 +47,9 @@ class OutcomeFile {
   bool may_have_dropped(std::string_view transaction, commit::Decision decision) const;
   // Returns whether the file changed. A commit replaces an abort, which settle() may have listed too late.
   bool add(std::string_view transaction, commit::Decision decision);
+  // Keeps the transaction from committing, without claiming that it has not: it counts as a dropped abort. Returns
+  // whether the file changed.
+  bool block(std::string_view transaction);
   void drop_expired(int64_t wall_s);
 
  private:

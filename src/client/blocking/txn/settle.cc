@@ -1,4 +1,5 @@
 // settle() of transaction.h. docs/internals/protocols/transactions.md explains why its verdicts are safe.
+#include <algorithm>
 #include <fmt/format.h>
 #include <optional>
 #include <utility>
@@ -13,6 +14,13 @@ struct Verdict {
   Decision decision = Decision::open;
   uint64_t generation = 0;  // of the file that holds it
 };
+
+// Blocking also stops the transactions of the same file that began earlier, so it needs a start time that has passed.
+bool may_block(const blocking::Client& client, const Ledger::Names& names, std::string_view name) {
+  const auto has_dated = [&](const std::string& cell) { return is_dated_by(name, cell); };
+  return (has_dated(names.now) || std::ranges::any_of(names.former, has_dated)) &&
+         start_time_s(name) <= wall_clock_ms(*client.core()) / 1000;
+}
 
 // Aborts the transaction unless it is decided. Without a record, its program may yet call commit(), so the abort is
 // listed in the history first. It holds if the record is still missing afterwards, and no commit has replaced it.
@@ -32,8 +40,10 @@ chubby::Outcome<Verdict> abort_if_undecided(const blocking::Client& client, cons
     auto history = History::read(client, directory, name, call);
     if (!history) return std::unexpected(std::move(history.error()));
     const Decision outcome = is_dated_by(name, names->now) ? history->outcome() : history->listed();
-    if (outcome != Decision::aborted || is_fenced) return Verdict{outcome, history->generation()};
-    if (auto added = history->add(Decision::aborted, call); !added) return std::unexpected(std::move(added.error()));
+    const bool needs_fence =
+        outcome == Decision::aborted || (outcome == Decision::open && may_block(client, *names, name));
+    if (!needs_fence || is_fenced) return Verdict{outcome, history->generation()};
+    if (auto added = history->add(outcome, call); !added) return std::unexpected(std::move(added.error()));
   }
 }
 

@@ -76,13 +76,14 @@ TEST_F(SettleTest, NothingIsGuessedOnceTheEvidenceIsDropped) {
 }
 
 TEST_F(SettleTest, AnUnlistedTransactionCountsAsAbortedForAnHour) {
-  const auto asked_early = begin(), asked_late = begin();
+  const auto asked_early = begin(), asked_late = begin(), never_asked = begin();
   stage.sleep(Duration::seconds(History::kCompleteForS - 2));
   EXPECT_EQ(verdict(asked_early->name()), Outcome::aborted);
   stage.sleep(Duration::seconds(3));
   EXPECT_EQ(verdict(asked_early->name()), Outcome::aborted);
   EXPECT_EQ(verdict(asked_late->name()), Outcome::unknown);
-  EXPECT_EQ(asked_late->commit().outcome, Outcome::committed) << "a long transaction still commits";
+  EXPECT_EQ(asked_late->commit().outcome, Outcome::aborted) << "its successor may have done the job by now";
+  EXPECT_EQ(never_asked->commit().outcome, Outcome::committed) << "a long transaction still commits";
 }
 
 TEST_F(SettleTest, ATransactionThatWasCalledAbortedCannotCommitLater) {

@@ -182,6 +182,13 @@ class PostgresParticipant final : public Participant {
     }
     // The transaction begins anew behind the question, so that it may still SET TRANSACTION.
     const bool idle = status == PQTRANS_IDLE;
+    if (!idle) {
+      const auto marker = ask(connection_, "SELECT pg_catalog.current_setting('conclave.branch', true)");
+      if (!marker) return failed(marker.error());
+      if (PQgetlength(marker->get(), 0, 0) > 0) {
+        return fail(ErrorKind::invalid_argument, "the connection is already enlisted in a transaction");
+      }
+    }
     const bool anew = idle && PQserverVersion(connection_) >= kVersionOfChain;
     marker_ = name_of(branch);
     auto facts =
