@@ -187,7 +187,7 @@ RUNS = {
                   Run(ENGINES, 300, only=("equal sites",))],
     "txn": [Run(FULL, 150, SEED),
             Run(LATENCY, 150, SEED, only=("transfers",))],
-    "txn_failover": [Run(FULL, 100, only=("replication_warnings", "restored")),
+    "txn_failover": [Run(FULL, 100),
                      Run(ENGINES, 600, SEED, only=("failovers",)),
                      Run(RELEASES, 400, SEED, only=("previous_release",))],
     "txn_python": [Run(FULL, 100)],

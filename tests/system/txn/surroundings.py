@@ -11,7 +11,7 @@ import threading
 from collections.abc import Callable, Iterator, Sequence
 
 from harness.cases import expect
-from harness.cell import HOST, ROOT, Cell, free_ports, wait_for
+from harness.cell import HOST, ROOT, Cell, build_folder, free_ports, wait_for
 from harness.children import child
 from harness.databases import DatabaseServer, Mariadb, Postgres, Standby
 from harness.lock_commands import Commands
@@ -179,6 +179,14 @@ def roles(cell: Cell, commands: Commands, servers: list[DatabaseServer]) -> None
     server.sql("DROP TRIGGER role ON transfers")
 
 
+def connections(cell: Cell, commands: Commands, servers: list[DatabaseServer]) -> None:
+    """A C++ program cannot write outside its branch by nesting, by ending the transaction, or by reconnecting."""
+    done = subprocess.run([build_folder() / "txn_connections", servers[0].connection().split(":", 1)[1],
+                           servers[-1].directory / "socket"], capture_output=True, text=True, timeout=hang_guard(30),
+                          check=False)
+    expect(done.returncode == 0, done.stdout + done.stderr)
+
+
 def service(cell: Cell, commands: Commands, servers: list[DatabaseServer]) -> None:
     """A PostgreSQL that demands TLS, as libpq reaches it from the home that the units of the packages leave it."""
     server = servers[0]
@@ -297,4 +305,5 @@ class PgBouncer:
 
 Case = Callable[[Cell, Commands, list[DatabaseServer]], None]
 CASES: dict[str, Case] = {"standby": standby, "replica": replica, "roles": roles, "service": service, "pooler": pooler,
-                          "not_set_up": not_set_up, "slow_database": slow_database, "hung_first_host": hung_first_host}
+                          "connections": connections, "not_set_up": not_set_up,
+                          "slow_database": slow_database, "hung_first_host": hung_first_host}
