@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <fmt/format.h>
+#include <ranges>
 #include <utility>
 
 #include "base/checksum.h"
@@ -24,6 +25,7 @@ constexpr Duration kLookUpPatience = Duration::seconds(5);
 constexpr Duration kLeavePatience = Duration::seconds(3);
 constexpr size_t kAskedMax = 16;   // of one name
 constexpr size_t kOthersMax = 32;  // of look_at()
+constexpr uint64_t kRecallers = 4;
 constexpr Duration kTellEvery = Duration::seconds(60);
 constexpr Duration kTellAloneAfter = Duration::seconds(10);  // the others may be about to begin, too
 constexpr uint64_t kRivalsMax = 10;                          // one comes of a clock that went back
@@ -83,7 +85,7 @@ Agent::Agent(const Outside& outside, AgentOptions options, std::string address)
       joining_(options_.id, options_.join.size(), options_.meets),
       seal_(outside.entropy.bytes(wire::gossip::Seal::kNonceBytes)) {
   const Instant now = outside_.clock.now();
-  look_at_ = tell_refused_at_ = now;
+  look_at_ = recall_at_ = tell_refused_at_ = now;
   tell_alone_at_ = now + kTellAloneAfter;
   seal_.use(options_.keys);
   gossip_.set(now, std::string(kNameValue), options_.name);
@@ -101,6 +103,7 @@ void Agent::tick() {
   note_contact();
   look_for_rivals();
   if (now >= look_at_ && !left_) look_for_others();
+  if (now >= recall_at_ && !left_) recall_join_addresses();
   if (left_ && (!gossip_.telling() || alone() || now >= leave_until_)) {
     outside_.executor.post(std::exchange(left_, nullptr));
     return;
@@ -230,6 +233,20 @@ void Agent::look_for_others() {
   ask(others_);
 }
 
+// The agent at a join address may be the first one, which knows no other after a restart and denies their services
+// until it is contacted. However large the group is, only a few members do that in each period.
+void Agent::recall_join_addresses() {
+  const Instant now = outside_.clock.now();
+  recall_at_ = now + kLookAlone;
+  if (join_literals_.empty() || alone() || outside_.entropy.u64() % gossip_.table().size() >= kRecallers) return;
+  std::vector<std::string> missing;
+  const std::vector<std::string> alive = addresses(gossip_.table().size());
+  for (const std::string& literal : join_literals_ | std::views::values | std::views::join) {
+    if (!std::ranges::contains(alive, literal)) missing.push_back(literal);
+  }
+  take(gossip_.join(now, missing));
+}
+
 void Agent::tell_whether_alone() {
   const Instant now = outside_.clock.now();
   if (!alone()) {
@@ -277,6 +294,7 @@ void Agent::ask(const std::vector<env::Address>& addresses) {
                                  joining_.is_own_address(static_cast<size_t>(place - options_.join.begin()));
                                }
                                literals.resize(std::min(literals.size(), kAskedMax));
+                               if (place != options_.join.end()) join_literals_[env::to_string(address)] = literals;
                                take(gossip_.join(outside_.clock.now(), literals));
                              }));
   }

@@ -127,6 +127,7 @@ class Agent {
   bool publish(const Service& service);
   void publish_pending();
   void look_for_others();
+  void recall_join_addresses();
   void tell_whether_alone();
   void look_for_namesakes();
   void ask(const std::vector<env::Address>& addresses);
@@ -147,10 +148,12 @@ class Agent {
   std::string maintenance_;
   wire::gossip::Seal seal_;
   std::unique_ptr<env::DatagramSocket> socket_;
-  std::vector<env::Address> others_;  // look_at()
+  std::vector<env::Address> others_;                               // look_at()
+  std::map<std::string, std::vector<std::string>> join_literals_;  // what each join address last resolved to
   AgentFigures figures_;
   env::TimerId tick_timer_ = 0;
   Instant look_at_;
+  Instant recall_at_;
   Instant tell_refused_at_;
   Instant tell_alone_at_;
   std::string look_up_failure_;  // since it was told last

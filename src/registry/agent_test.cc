@@ -129,6 +129,19 @@ TEST_F(AgentTest, HasJoinedOnceItKnowsTheOthersOrExpectsNone) {
   EXPECT_THAT(members(2), ElementsAre("m1 alive", "m2 alive"));
 }
 
+TEST_F(AgentTest, TheFirstAgentIsContactedSoonAfterItsRestart) {
+  for (const uint32_t host : {1U, 2U, 3U}) start(host);
+  agents_[2]->announce({.name = "web", .passing = true});
+  for (int restart = 0; restart < 3; ++restart) {
+    world_.run_for(Duration::seconds(7));
+    agents_[1]->leave([] {});
+    world_.run_for(Duration::seconds(4));
+    start(1);
+    world_.run_for(Agent::kLookAlone + Duration::seconds(1));
+    EXPECT_THAT(services(1), ElementsAre("web m2 healthy")) << restart;
+  }
+}
+
 TEST_F(AgentTest, TellOfServicesAndTheirHealth) {
   for (const uint32_t host : {1U, 2U, 3U}) start(host);
   world_.run_for(Duration::seconds(5));

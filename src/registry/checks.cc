@@ -117,6 +117,15 @@ class Checks::Check {
     set(std::move(result));
   }
 
+  void restart_timers() {
+    if (spec_.is_ttl()) {
+      outside_.executor.cancel(timer_);
+      await_renewal(spec_.every);
+    }
+    outside_.executor.cancel(expiry_timer_);
+    if (auto result = std::exchange(result_, std::nullopt)) keep(*std::move(result));
+  }
+
  private:
   void await_renewal(Duration lasts) {
     valid_until_ = outside_.clock.now() + lasts;
@@ -300,6 +309,10 @@ bool Checks::renew(const std::string& key, const Result<>& health) {
 void Checks::renew(const std::string& key, size_t check, CheckResult result, Duration lasts) {
   result.output = one_line(result.output, kOutputBytesMax);
   services_.at(key)->checks().at(check)->renew(std::move(result), lasts);
+}
+
+void Checks::restart_timers(const std::string& key, size_t check) {
+  services_.at(key)->checks().at(check)->restart_timers();
 }
 
 const std::optional<CheckResult>& Checks::result(const std::string& key, size_t check) const {

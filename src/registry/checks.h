@@ -121,6 +121,8 @@ class Checks {
   // The functions below require that the service exists, and take a position among its checks.
   // Sets the result of a TTL check for that long, or for its TTL if that is shorter.
   void renew(const std::string& key, size_t check, CheckResult result, Duration lasts);
+  // Keeps the check's result, but starts its TTL and its time until deregistration again.
+  void restart_timers(const std::string& key, size_t check);
   // Returns nothing if the check has no result yet.
   const std::optional<CheckResult>& result(const std::string& key, size_t check) const;
   // Returns how long the last heartbeat of a TTL check remains valid, or 0.

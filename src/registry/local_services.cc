@@ -168,7 +168,17 @@ Result<const LocalServices::Entry*> LocalServices::find_registered(std::string_v
               fmt::format("the service \"{}\" is defined in the services file: edit that file and send SIGHUP", id));
 }
 
+// A service that registers again has probably been restarted, and needs its full time to become healthy.
 Result<> LocalServices::add(ServiceSpec spec, bool replace_checks) {
+  const std::string id = spec.given_id;
+  const size_t given_checks = spec.checks.size();
+  if (auto defined = define(std::move(spec), replace_checks); !defined) return defined;
+  for (size_t i = 0; i < given_checks; ++i) checks_.restart_timers(find(id)->service.key(), i);
+  changed_();
+  return {};
+}
+
+Result<> LocalServices::define(ServiceSpec spec, bool replace_checks) {
   const auto before = find_registered(spec.given_id);
   if (!before && before.error().kind != ErrorKind::not_found) return std::unexpected(before.error());
   for (const CheckSpec& check : spec.checks) {
@@ -224,9 +234,9 @@ Result<> LocalServices::remove_check(std::string_view check_id) {
   const auto [entry, position] = find_check(check_id);
   if (entry == nullptr) return unknown_id("check", check_id);
   ServiceSpec spec = entry->spec;
-  spec.given_id = entry->service.api_id();  // add() refuses a service of the file.
+  spec.given_id = entry->service.api_id();  // define() refuses a service of the file.
   spec.checks.erase(spec.checks.begin() + static_cast<ptrdiff_t>(position));
-  return add(std::move(spec), true);
+  return define(std::move(spec), true);
 }
 
 Result<> LocalServices::renew_check(std::string_view check_id, CheckResult result) {

@@ -81,6 +81,7 @@ class LocalServices {
   // Returns the service, or null, and the position among its checks.
   std::pair<const Entry*, size_t> find_check(std::string_view check_id) const;
   Result<const Entry*> find_registered(std::string_view id) const;
+  Result<> define(ServiceSpec spec, bool replace_checks);
   Result<> use(Entries entries);
   void on_service(const std::string& key, const Service* service);
   void on_expired(const std::string& key);

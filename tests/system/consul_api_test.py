@@ -154,6 +154,25 @@ def not_joined() -> None:
         becomes(lambda: dig("unknown"), ["NXDOMAIN"])
 
 
+def last_member() -> None:
+    """An agent does not wait after a restart for a member that was removed just before."""
+    with Machines() as machines:
+        state = machines.directory / "state"
+        first, _ = machines.start("a", "--state", state)
+        second, _ = machines.start("b", join=first)
+
+        def remembers() -> bool:
+            return (state / "member").exists() and f":{second.port}" in (state / "member").read_text()
+        becomes(remembers, True)
+        second.stop()
+        becomes(lambda: first.members()["b"], "left")
+        first.get("members/b/forget", "PUT")
+        wait_for(lambda: not remembers(), 5, "the agent saves that it is the last member")
+        first.stop(signal.SIGKILL)
+        _, client = machines.start("a", "--state", state)
+        expect(client.get("catalog/services").json == {}, "the agent has joined at once")
+
+
 def bodies() -> None:
     """Clients send a body in chunks, or ask before they send it."""
     with Machines() as machines:
@@ -212,7 +231,8 @@ def previous_release() -> None:
 
 
 CASES: dict[str, Callable[[], None]] = {"deploy": deploy, "restart": restart, "not_joined": not_joined,
-                                        "bodies": bodies, "previous_release": previous_release}
+                                        "last_member": last_member, "bodies": bodies,
+                                        "previous_release": previous_release}
 
 if __name__ == "__main__":
     only = options(CASES, __doc__, long=["previous_release"]).parse_args().only

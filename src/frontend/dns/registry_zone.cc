@@ -135,7 +135,7 @@ void RegistryZone::look_up(const Name& name, Done done) {
         fmt::format("the agent at {} is not in contact with the registry", env::to_string(options_.agent))));
   }
   if (found == names_.end()) return done(NodeRecords());
-  done(NodeRecords{.exists = true, .parts = {found->second}});
+  done(NodeRecords{.exists = true, .parts = {found->second}, .stands_for_targets = !found->first.contains('.')});
 }
 
 }  // namespace conclave::frontend::dns

@@ -1,5 +1,7 @@
 #include "frontend/dns/registry_zone.h"
 
+#include <set>
+
 #include "client/chubby/fake.h"
 #include "frontend/dns/testing/server.h"
 #include "registry/zone.h"
@@ -120,6 +122,19 @@ TEST_F(RegistryZoneTest, R2_AnAgentThatIsCutOffDeniesNothing) {
   world.run_for(Duration::seconds(2));
   EXPECT_THAT(answers("web.reg.example"), ElementsAre("web.reg.example. 0 A 0a000001"));
   EXPECT_THAT(answers("new.reg.example"), ElementsAre("rcode 2"));
+}
+
+TEST_F(RegistryZoneTest, AServiceThatHasOnlyHostNamesIsAnAliasForOneOfThem) {
+  records += "db SRV 0 10 1 a.test.\ndb SRV 0 10 1 b.test.\n_db._tcp SRV 0 10 1 a.test.\nweb SRV 0 10 1 a.test.\n";
+  world.run_for(Duration::seconds(2));
+  std::multiset<std::string> found;
+  for (int i = 0; i < 20; ++i) found.insert_range(answers("db.reg.example"));
+  EXPECT_EQ(found.size(), 20U);
+  EXPECT_THAT(std::set(found.begin(), found.end()),
+              ElementsAre("db.reg.example. 0 CNAME a.test.", "db.reg.example. 0 CNAME b.test."));
+  EXPECT_THAT(answers("web.reg.example"), ElementsAre("web.reg.example. 0 A 0a000001"));
+  EXPECT_TRUE(ask({.name = "web.reg.example", .type = Type::aaaa})->answers.empty());
+  EXPECT_TRUE(ask({.name = "_db._tcp.reg.example"})->answers.empty());
 }
 
 TEST_F(RegistryZoneTest, WhatAnotherServerAnswersIsNoZone) {

@@ -167,6 +167,11 @@ Answer Responder::answer_from(const Served& zone, const Question& question, cons
     return answer;
   }
   RrSet set = set_of(question.name, question.type, node);
+  if (node.stands_for_targets && (question.type == Type::a || question.type == Type::aaaa) && !has_address(node)) {
+    set = set_of(question.name, Type::srv, node);
+    set.type = Type::cname;
+    if (!set.rdata.empty()) set.rdata = {Rdata(target_of(Type::srv, set.rdata[random_.below(set.rdata.size())]))};
+  }
   if (set.rdata.empty()) {
     answer.authority.push_back(zone.soa);
   } else {

@@ -18,6 +18,8 @@ struct NodeRecords {
   bool exists = false;
   // One for a file; for a directory that of its file "@", and those of its ephemeral files: each may be null.
   std::vector<Records> parts;
+  // If the name has no address, a query for one is answered with an alias for the target of one of its SRV records.
+  bool stands_for_targets = false;
 };
 
 class ZoneSource {

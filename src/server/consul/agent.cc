@@ -138,6 +138,11 @@ std::optional<http::Response> read_agent(const registry::Agent& agent, const Loc
     json = self_object(agent, now);
   } else if (request.path == "/v1/catalog/datacenters") {
     json = Json::array({datacenter_of(agent.group())});
+  } else if (request.path == "/v1/status/leader") {
+    // There is no leader, but clients take this call for the health of Consul, and every agent answers by itself.
+    json = agent.address();
+  } else if (request.path == "/v1/status/peers") {
+    json = Json::array({agent.address()});
   } else if (request.path == "/v1/agent/checks") {
     json = checks_by_id(agent, own_services(agent, local, now));
   } else if (request.path == "/v1/agent/services" || id) {

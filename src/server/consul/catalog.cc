@@ -35,6 +35,7 @@ struct Catalog::Query {
   std::string name;  // of a service or state, in lower case
   std::vector<std::string> tags;
   std::vector<std::pair<std::string, std::string>> node_meta;
+  std::string near;  // The instances on the machine of this name come first.
   bool passing = false;
   uint64_t index = 0;
   Duration wait = kDefaultWait;
@@ -42,9 +43,9 @@ struct Catalog::Query {
 
   bool names_service() const { return call >= Call::health; }
 
-  Result<> read() {
-    auto known = call == Call::health      ? check_parameters(request, {"index", "node-meta", "tag", "passing"})
-                 : call == Call::instances ? check_parameters(request, {"index", "node-meta", "tag"})
+  Result<> read(const std::string& own_name) {
+    auto known = call == Call::health      ? check_parameters(request, {"index", "node-meta", "tag", "near", "passing"})
+                 : call == Call::instances ? check_parameters(request, {"index", "node-meta", "tag", "near"})
                                            : check_parameters(request, {"index", "node-meta"});
     if (!known) return known;
     if (names_service() && name.empty()) return bad_request("the service name is missing");
@@ -54,6 +55,8 @@ struct Catalog::Query {
     const auto only_passing = flag(request, "passing");
     if (!only_passing) return std::unexpected(only_passing.error());
     passing = *only_passing;
+    near = parameter(request, "near");
+    if (near == "_agent") near = own_name;
     if (const std::string text = parameter(request, "index"); !text.empty()) {
       const auto number = parse_number<uint64_t>(text);
       if (!number) return bad_request("the parameter \"index\" must be a number");
@@ -71,7 +74,7 @@ struct Catalog::Query {
       const std::string_view meta_key = take_until(':', &rest);
       node_meta.emplace_back(meta_key, rest);
     }
-    key = xxh3_64(fmt::format("{} {:?} {} {} {}", std::to_underlying(call), name, tags, node_meta, passing));
+    key = xxh3_64(fmt::format("{} {:?} {} {} {:?} {}", std::to_underlying(call), name, tags, node_meta, near, passing));
     return {};
   }
 
@@ -161,6 +164,7 @@ struct Catalog::Contents {
     for (const Instance& one : found->second.all) {
       if (query.selects(*one.member) && query.selects(one.row.service)) instances.push_back(&one);
     }
+    std::ranges::stable_partition(instances, [&](const Instance* one) { return one->member->name == query.near; });
     return instances;
   }
 
@@ -286,7 +290,7 @@ std::optional<http::Reply> Catalog::answer(const http::Request& request) {
     return http::Response{.status = 405, .body = "this call needs the method GET\n", .allow = "GET, HEAD"};
   }
   Query query{.request = request, .call = call->second, .name = lower_case(request.path.substr(call->first.size()))};
-  if (const auto read = query.read(); !read) return error_response(read.error());
+  if (const auto read = query.read(agent_.name()); !read) return error_response(read.error());
   if (auto response = poll(query, Duration())) return *std::move(response);
   if (std::cmp_greater(waiting_.use_count(), kWaitingMax)) {
     return http::Response{.status = 429,

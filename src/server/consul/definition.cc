@@ -124,6 +124,7 @@ void read_kind(Fields& fields, registry::CheckSpec* check) {
 
 registry::CheckSpec read_check(Fields& fields) {
   registry::CheckSpec check{.id = fields.text("CheckID"), .name = fields.text("Name"), .notes = fields.text("Notes")};
+  check.notes = registry::one_line(check.notes, check.notes.size());
   if (const std::string id = fields.text("ID"); check.id.empty()) check.id = id;
   read_kind(fields, &check);
   const Duration timeout = fields.duration("Timeout");
@@ -224,6 +225,7 @@ Result<registry::ServiceSpec> read_service(const Json& json) {
   spec.port = static_cast<uint16_t>(fields.number("Port", UINT16_MAX));
   spec.address = fields.text("Address");
   if (const auto valid = check_service_ip(spec.address); !valid) fields.refuse(valid.error().message);
+  fields.take("EnableTagOverride");  // It concerns writes to the catalog, which the agent does not accept.
   read_labels(fields, &spec);
   read_checks(fields, &spec);
   if (auto read = fields.finish(); !read) return std::unexpected(std::move(read.error()));

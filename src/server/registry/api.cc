@@ -44,9 +44,9 @@ bool RegistryApi::may_write(const http::Request& request) const {
   if (constexpr std::string_view kMapped = "::ffff:"; from.starts_with(kMapped) && from.contains('.')) {
     from.remove_prefix(kMapped.size());
   }
-  return http::is_loopback(from) || std::ranges::any_of(parts_.writers, [&](const std::string& network) {
-           return state::ip_matches(from, network);
-         });
+  const auto matches = [&](const std::string& network) { return state::ip_matches(from, network); };
+  return http::is_loopback(from) || std::ranges::any_of(parts_.writers, matches) ||
+         (parts_.own_addresses && std::ranges::any_of(parts_.own_addresses(), matches));
 }
 
 http::Reply RegistryApi::answer(const http::Request& request) {

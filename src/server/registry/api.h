@@ -2,6 +2,7 @@
 // who may change what, and confirms a change only when it is saved. Loop thread only.
 #pragma once
 
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -30,6 +31,8 @@ class RegistryApi {
     const ServiceSaver* saver = nullptr;       // null: nothing is saved
     // The addresses or networks, besides loopback, whose clients may register services.
     std::vector<std::string> writers = {};
+    // Returns this machine's addresses. A local client that connects to one of them has it as its source.
+    std::function<std::vector<std::string>()> own_addresses = nullptr;
   };
 
   explicit RegistryApi(Parts parts) : parts_(std::move(parts)), catalog_(parts_.agent, parts_.clock) {}

@@ -51,11 +51,13 @@ class RegistryApiTest : public testing::Test {
     const auto saved = read_saved_services(at.files);
     EXPECT_TRUE(machine.local->use_file(std::move(file)));
     machine.local->restore(saved.value());
-    machine.api = std::make_unique<RegistryApi>(RegistryApi::Parts{.agent = *machine.agent,
-                                                                   .clock = at.clock,
-                                                                   .local = machine.local.get(),
-                                                                   .saver = machine.saver.get(),
-                                                                   .writers = {"172.17.0.0/16"}});
+    machine.api = std::make_unique<RegistryApi>(
+        RegistryApi::Parts{.agent = *machine.agent,
+                           .clock = at.clock,
+                           .local = machine.local.get(),
+                           .saver = machine.saver.get(),
+                           .writers = {"172.17.0.0/16"},
+                           .own_addresses = [] { return std::vector<std::string>{"10.9.0.1"}; }});
     return machine;
   }
   void start_all(uint32_t count) {
@@ -121,6 +123,8 @@ TEST_F(RegistryApiTest, SelectsByHealthTagAndMachine) {
   EXPECT_THAT(nodes(3, "web?passing=1"), ElementsAre("m1"));
   EXPECT_THAT(nodes(3, "web?tag=b&tag=a"), ElementsAre("m1"));
   EXPECT_THAT(nodes(3, "web?node-meta=rack:2"), ElementsAre("m2"));
+  EXPECT_THAT(nodes(2, "web?near=_agent"), ElementsAre("m2", "m1"));
+  EXPECT_THAT(nodes(2, "web?near=m1"), ElementsAre("m1", "m2"));
   EXPECT_THAT(nodes(3, "other"), IsEmpty());
   EXPECT_EQ(Json::parse(get(3, "catalog/services").body), Json::parse(R"({"Web":["B","a"],"web":["a"]})"));
   EXPECT_EQ(Json::parse(get(3, "agent/self").body)["Config"]["Datacenter"], "dc1");
@@ -259,7 +263,7 @@ TEST_F(RegistryApiTest, ManyDeploysLeaveOnlyTheLastInstance) {
 TEST_F(RegistryApiTest, OnlyLocalCallersAndNamedNetworksMayWrite) {
   start(1, {{.name = "batch", .checks = {{.what = registry::TtlCheck{}}}}});
   const std::string service = R"({"Name":"web","Check":{"TTL":"1h"}})";
-  for (const char* from : {"127.0.0.1", "::1", "::ffff:127.0.0.1", "172.17.0.5", "::ffff:172.17.0.5"}) {
+  for (const char* from : {"127.0.0.1", "::1", "::ffff:127.0.0.1", "10.9.0.1", "172.17.0.5", "::ffff:172.17.0.5"}) {
     from_ = from;
     change(1, kRegister, service);
     change(1, "services/web/pass");
@@ -299,7 +303,7 @@ TEST_F(RegistryApiTest, SaysWhatIsNotSupported) {
   for (const char* target : {"kv/a", "session/list", "agent/members", "health/connect/a"}) {
     EXPECT_EQ(get(1, target).status, 501U) << target;
   }
-  for (const char* query : {"filter=a", "near=_agent", "consistent", "dc=other", "wait=5", "index=-1"}) {
+  for (const char* query : {"filter=a", "consistent", "dc=other", "wait=5", "index=-1"}) {
     EXPECT_EQ(get(1, std::string("health/service/a?") + query).status, 400U) << query;
   }
   EXPECT_EQ(get(1, "agent/service/deregister/file").status, 405U);
@@ -367,6 +371,29 @@ TEST_F(RegistryApiTest, AServiceThatStaysCriticalIsDeregistered) {
   EXPECT_THAT(nodes(1, "web"), IsEmpty());
   start(1);
   EXPECT_THAT(nodes(1, "web"), IsEmpty());
+}
+
+TEST_F(RegistryApiTest, RegisteringAgainRestartsTheTimers) {
+  start(1);
+  for (int i = 0; i < 5; ++i) {
+    change(1, kRegister, R"({"Name":"web","Check":{"TTL":"50s","Status":"passing"}})");
+    change(1, kRegister, R"({"Name":"db","Check":{"TTL":"1s","DeregisterCriticalServiceAfter":"1m"}})");
+    pass(40);
+    EXPECT_THAT(nodes(1), ElementsAre("m1")) << i;
+    EXPECT_THAT(nodes(1, "db"), ElementsAre("m1")) << i;
+  }
+  pass(25);
+  EXPECT_THAT(nodes(1), IsEmpty());
+  EXPECT_THAT(nodes(1, "db"), IsEmpty());
+}
+
+// Spring Cloud Consul reports a service as down if it gets no leader.
+TEST_F(RegistryApiTest, AcceptsWhatClientLibrariesSendByDefault) {
+  const std::string address = start(2).agent->address();  // It has not joined.
+  EXPECT_EQ(Json::parse(get(2, "status/leader").body), address);
+  EXPECT_EQ(Json::parse(get(2, "status/peers").body), Json::array({address}));
+  change(2, kRegister, R"({"Name":"web","EnableTagOverride":true,"Check":{"TTL":"1h","Notes":"two\nlines"}})");
+  EXPECT_EQ(Json::parse(get(2, "agent/checks").body)["service:web"]["Notes"], "two lines");
 }
 
 TEST_F(RegistryApiTest, TheFileDisplacesARegistrationWithItsId) {

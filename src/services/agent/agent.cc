@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/log.h"
+#include "os/network/interfaces.h"
 #include "server/registry/files.h"
 #include "server/registry/saved_services.h"
 #include "settings/server_line.h"
@@ -12,7 +13,7 @@ namespace conclave::cli {
 namespace {
 
 constexpr Duration kKeepMemoryEvery = Duration::seconds(60);
-constexpr Duration kKeepFirstContactEvery = Duration::millis(500);
+constexpr Duration kCheckContactEvery = Duration::millis(500);
 constexpr size_t kRememberedMax = 32;
 
 }  // namespace
@@ -108,15 +109,12 @@ Result<> AgentCommand::start_http() {
       [this](const http::Request& request) { return api_->answer(request); }, server::RegistryApi::kLimits);
   if (!http) return fail(http.error().kind, fmt::format("--http: {}", http.error().message));
   http_ = *std::move(http);
-  // A local client that connects to one of this machine's addresses has that address as its source.
-  std::vector<std::string> writers = options_.http_writers;
-  writers.push_back(http_->address().host);
-  writers.push_back(options_.agent.listen.host);
   api_ = std::make_unique<server::RegistryApi>(server::RegistryApi::Parts{.agent = *agent_,
                                                                           .clock = world.clock,
                                                                           .local = services_.get(),
                                                                           .saver = saver_.get(),
-                                                                          .writers = std::move(writers)});
+                                                                          .writers = options_.http_writers,
+                                                                          .own_addresses = os::interface_addresses});
   return {};
 }
 
@@ -140,12 +138,14 @@ Result<> AgentCommand::remember_who_it_is() {
 }
 
 void AgentCommand::keep_memory() {
-  // The first contact is saved at once, so that after a restart the agent knows that it is not the only member.
-  const bool knows_nobody = memory_.others.empty() && agent_->alone();
-  run_.executor().schedule(knows_nobody ? kKeepFirstContactEvery : kKeepMemoryEvery, [this] { keep_memory(); });
+  run_.executor().schedule(kCheckContactEvery, [this] { keep_memory(); });
   registry::Memory memory{.id = agent_->id(), .others = agent_->addresses(kRememberedMax)};
   if (memory.others.empty() && !agent_->is_last_member()) memory.others = memory_.others;  // They may come back.
-  if (std::exchange(is_kept_, true) && memory == memory_) return;
+  // Whether there are other members is saved at once, because it decides whether the agent waits for them at its start.
+  const Instant now = run_.world().env().clock.now();
+  const bool is_urgent = memory.others.empty() != memory_.others.empty();
+  if (kept_at_ && (memory == memory_ || (!is_urgent && now - *kept_at_ < kKeepMemoryEvery))) return;
+  kept_at_ = now;
   memory_ = memory;
   run_.world().env().snapshot_worker.submit(
       [files = files_, memory = std::move(memory)] {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -57,7 +58,7 @@ class AgentCommand {
   std::unique_ptr<server::RegistryApi> api_;
   std::unique_ptr<http::Server> http_;
   std::unique_ptr<Meeting> meeting_;
-  bool is_kept_ = false;  // memory_, on disk
+  std::optional<Instant> kept_at_;  // when memory_ was last written
 };
 
 }  // namespace conclave::cli

@@ -36,6 +36,8 @@ std::string to_string(Type type) {
       return "A";
     case Type::ns:
       return "NS";
+    case Type::cname:
+      return "CNAME";
     case Type::soa:
       return "SOA";
     case Type::hinfo:

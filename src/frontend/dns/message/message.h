@@ -16,7 +16,18 @@
 namespace conclave::frontend::dns {
 
 // Types of records, as far as they are treated one by one here.
-enum class Type : uint16_t { a = 1, ns = 2, soa = 6, hinfo = 13, txt = 16, aaaa = 28, srv = 33, opt = 41, any = 255 };
+enum class Type : uint16_t {
+  a = 1,
+  ns = 2,
+  cname = 5,
+  soa = 6,
+  hinfo = 13,
+  txt = 16,
+  aaaa = 28,
+  srv = 33,
+  opt = 41,
+  any = 255
+};
 // "A", "SRV"; "TYPE65" for one that has no name here.
 std::string to_string(Type type);
 

@@ -102,7 +102,7 @@ class TestAnswer {
     if (type == Type::srv) {
       for (int i = 0; i < 3; ++i) out += fmt::format(" {}", u16());
       out += " " + name();
-    } else if (type == Type::ns || type == Type::soa) {
+    } else if (type == Type::ns || type == Type::cname || type == Type::soa) {
       out += " " + name();
       if (type == Type::soa) out += " " + name();
       while (at_ < end) out += fmt::format(" {}", u32());
