@@ -107,13 +107,14 @@ Result<> LocalServices::use_file(std::vector<ServiceSpec> services) {
   return {};
 }
 
-void LocalServices::restore(const LocalState& state) {
+Result<> LocalServices::restore(const LocalState& state) {
   agent_.set_maintenance(state.machine_maintenance);
   for (ServiceSpec spec : state.registered) {
     // The initial status applied to the first run. Now a check is critical until a result or heartbeat says otherwise.
     for (CheckSpec& check : spec.checks) check.initial = Status::critical;
     const std::string id = spec.given_id;
-    if (const auto added = add(std::move(spec), true); !added) {
+    if (auto added = add(std::move(spec), true); !added) {
+      if (added.error().kind == ErrorKind::limit) return added;
       log::error("registry", "cannot restore a registered service",
                  {{"service", id}, {"reason", added.error().message}});
     }
@@ -128,6 +129,7 @@ void LocalServices::restore(const LocalState& state) {
     const int64_t left_ms = std::min(heartbeat.expires_ms - clock_.wall_ms(), entry->spec.checks[position].every.ms());
     checks_.renew(entry->service.key(), position, heartbeat.result, Duration::millis(left_ms));
   }
+  return {};
 }
 
 LocalState LocalServices::state() const {

@@ -47,8 +47,9 @@ class LocalServices {
 
   // Replaces the services of the file. They displace registered services with the same key or IDs.
   Result<> use_file(std::vector<ServiceSpec> services);
-  // Logs and drops what the file has displaced. REQUIRES: nothing is registered yet.
-  void restore(const LocalState& state);
+  // Logs and drops what the file has displaced, and fails if the rest exceeds a limit. REQUIRES: nothing is registered
+  // yet.
+  Result<> restore(const LocalState& state);
   LocalState state() const;
 
   // Adds or replaces the service with the ID `spec.given_id`, and chooses `spec.id`. Unless `replace_checks` is set,

@@ -49,14 +49,15 @@ std::string joined(const std::vector<env::Address>& addresses) {
 ReplicaOnShow replica_on_show(const Configuration& configuration) {
   const settings::MemberSetting& self = configuration.self();
   const TlsSettings& tls = configuration.tls;
-  ReplicaOnShow shown{
-      .cell = configuration.cell.name,
-      .cell_id = configuration.cell.id(),
-      .number = self.id,
-      .host = self.peer_addresses.empty() ? "127.0.0.1" : self.peer_addresses.front().host,
-      .services = {{"zookeeper", static_cast<uint16_t>(tls.only ? tls.port : configuration.clients.port)}},
-      .replicas_are_proved = configuration.peer_tls.connect && configuration.peer_tls.check_hosts};
-  if (const auto locks = configuration.locks_listen()) shown.services.emplace_back("locks", locks->port);
+  ReplicaOnShow shown{.cell = configuration.cell.name,
+                      .cell_id = configuration.cell.id(),
+                      .number = self.id,
+                      .host = self.peer_addresses.empty() ? "127.0.0.1" : self.peer_addresses.front().host,
+                      .services = {{"zookeeper",
+                                    {.host = configuration.clients.address,
+                                     .port = static_cast<uint16_t>(tls.only ? tls.port : configuration.clients.port)}}},
+                      .replicas_are_proved = configuration.peer_tls.connect && configuration.peer_tls.check_hosts};
+  if (const auto locks = configuration.locks_listen()) shown.services.emplace_back("locks", *locks);
   if (self.witness) shown.services.clear();
   return shown;
 }

@@ -3,7 +3,7 @@
 
     consul_api_test.py [--only NAME]
 
-The case previous_release runs only on request. Prints the cases and `N passed, M failed`.
+Prints the cases and `N passed, M failed`.
 tests/applications/consul_compare.py compares the calls with Consul's.
 """
 import concurrent.futures
@@ -21,7 +21,7 @@ from typing import Any
 
 from harness import released
 from harness.agent import Agent
-from harness.cases import expect, options, run_cases
+from harness.cases import expect, run_chosen
 from harness.cell import HOST, conclave_binary, free_ports, wait_for
 from harness.consul_api import ConsulClient
 from harness.timing import hang_guard
@@ -154,6 +154,27 @@ def not_joined() -> None:
         becomes(lambda: dig("unknown"), ["NXDOMAIN"])
 
 
+def no_room() -> None:
+    """An agent refuses to start rather than lose registrations to a larger services file."""
+    with Machines() as machines:
+        file = machines.directory / "services.toml"
+        file.write_text("")
+        arguments = ("--services", file, "--state", machines.directory / "state")
+        agent, client = machines.start("a", *arguments)
+        for number in range(31):
+            client.register(Name=f"web{number}")
+        agent.stop()
+        file.write_text("[[service]]\nname = 'one'\n[[service]]\nname = 'two'\n")
+        ports = free_ports(2)
+        done = subprocess.run([conclave_binary(), "agent", "--listen", f"{HOST}:{ports[0]}", "--http",
+                               f"{HOST}:{ports[1]}", *map(str, arguments)], capture_output=True, text=True,
+                              timeout=hang_guard(10), check=False)
+        expect(done.returncode == 1 and "at most 32 services" in done.stderr, str(done))
+        file.write_text("[[service]]\nname = 'one'\n")
+        _, client = machines.start("a", *arguments)
+        expect(len(client.get("agent/services").json) == 32, "all registrations are kept")
+
+
 def last_member() -> None:
     """An agent does not wait after a restart for a member that was removed just before."""
     with Machines() as machines:
@@ -231,9 +252,8 @@ def previous_release() -> None:
 
 
 CASES: dict[str, Callable[[], None]] = {"deploy": deploy, "restart": restart, "not_joined": not_joined,
-                                        "last_member": last_member, "bodies": bodies,
+                                        "no_room": no_room, "last_member": last_member, "bodies": bodies,
                                         "previous_release": previous_release}
 
 if __name__ == "__main__":
-    only = options(CASES, __doc__, long=["previous_release"]).parse_args().only
-    sys.exit(run_cases(CASES, only or [name for name in CASES if name != "previous_release"]))
+    sys.exit(run_chosen(CASES, __doc__))

@@ -287,6 +287,41 @@ def through_a_cell() -> None:
                 agent.stop(signal.SIGKILL)
 
 
+def outdated_meeting_file() -> None:
+    """An agent joins the group although the file lists only agents that are gone."""
+    with Cell() as cell, contextlib.ExitStack() as running:
+        cell.start()
+        cell.wait_serving()
+
+        def start(name: str) -> Agent:
+            agent = Agent(name, "--meet", "/agents", "--servers", cell.chubby_hosts())
+            running.callback(agent.stop, signal.SIGKILL)
+            return agent
+
+        first, second = start("a"), start("b")
+        wait_for(lambda: len(first.members()) == len(second.members()) == 2, DEADLINE_S, "they have met")
+        time.sleep(31)  # Both have then done the read that they planned while they were alone.
+        gone = "".join(f"{HOST}:{port}\n" for port in free_ports(16))
+        expect(run("put", "/agents", gone, "--servers", cell.chubby_hosts()).returncode == 0, "the file is replaced")
+        late = start("c")
+        wait_for(lambda: len(late.members()) == 3, 40, "the group contacts the new agent")
+
+
+def client_address() -> None:
+    """A replica announces its services at the address on which they listen."""
+    agent = Agent("a")
+    try:
+        with MemberCell(agent, replicas=1) as cell:
+            replica = cell.replicas[1]
+            replica.config.write_text(replica.config.read_text().replace(f"clientPortAddress={HOST}",
+                                                                         "clientPortAddress=127.0.3.2"))
+            cell.start()
+            wait_for(lambda: [row["host"] for row in agent.rows("services/zookeeper")] == ["127.0.3.2"], DEADLINE_S,
+                     lambda: str(agent.rows("services")))
+    finally:
+        agent.stop(signal.SIGKILL)
+
+
 class MemberCell(Cell):
     """A cell whose replicas are members of the registry, too."""
 
@@ -399,7 +434,8 @@ def refused() -> None:
 CASES: dict[str, Callable[[], None]] = {"meet": meet, "killed": killed, "services": services, "keys": keys,
                                         "halves": halves, "told_at_once": told_at_once,
                                         "through_a_cell": through_a_cell, "replicas": replicas, "farewell": farewell,
-                                        "refused": refused}
+                                        "refused": refused, "client_address": client_address,
+                                        "outdated_meeting_file": outdated_meeting_file}
 
 if __name__ == "__main__":
     os.environ.pop("CONCLAVE_AGENT", None)

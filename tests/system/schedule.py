@@ -160,6 +160,7 @@ RUNS = {
                   Run(LATENCY, 600, only=("rolling_by_ready", "rolling_by_etcdctl", "all_faults"))],
     "reference": [Run(FULL, 150)],
     "registry": [Run(FULL, 200),
+                 Run(ENGINES, 150, only=("outdated_meeting_file",)),
                  Run(LATENCY, 100, only=("meet", "killed"))],
     "releases": [Run(FULL, 150),
                  Run(RELEASES, 200, only=tuple(f"{commit} on {engine}: takes over"

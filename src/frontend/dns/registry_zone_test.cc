@@ -134,6 +134,11 @@ TEST_F(RegistryZoneTest, AServiceThatHasOnlyHostNamesIsAnAliasForOneOfThem) {
               ElementsAre("db.reg.example. 0 CNAME a.test.", "db.reg.example. 0 CNAME b.test."));
   EXPECT_THAT(answers("web.reg.example"), ElementsAre("web.reg.example. 0 A 0a000001"));
   EXPECT_TRUE(ask({.name = "web.reg.example", .type = Type::aaaa})->answers.empty());
+  records += "near SRV 0 10 1 m1.member.reg.example.\n";
+  world.run_for(Duration::seconds(2));
+  constexpr char kAlias[] = "near.reg.example. 0 CNAME m1.member.reg.example.";
+  EXPECT_THAT(ask({.name = "near.reg.example"})->answers, ElementsAre(kAlias, "m1.member.reg.example. 0 A 0a000001"));
+  EXPECT_THAT(ask({.name = "near.reg.example", .type = Type::cname})->answers, ElementsAre(kAlias));
   EXPECT_TRUE(ask({.name = "_db._tcp.reg.example"})->answers.empty());
 }
 

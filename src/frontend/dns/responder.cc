@@ -123,7 +123,25 @@ void Responder::respond(const Question& question, size_t bytes_max, Done done) {
               return done(Answer{.rcode = Rcode::server_failure});
             }
             if (at_apex) node->exists = true;
-            add_addresses(answer_from(*zone, question, *node), bytes_max, std::move(done));
+            Answer answer = answer_from(*zone, question, *node);
+            const bool is_alias = !answer.answers.empty() && answer.answers.front().type == Type::cname;
+            if (is_alias) return follow_alias(std::move(answer), question.type, std::move(done));
+            add_addresses(std::move(answer), bytes_max, std::move(done));
+          });
+}
+
+// Adds the addresses of a target in this server's zones (RFC 1034 4.3.2). The client's resolver follows all others.
+void Responder::follow_alias(Answer answer, Type type, Done done) {
+  const Name target = Name::read(answer.answers.front().rdata.front(), 0).value();
+  const Served* const zone = zone_of(target);
+  if (zone == nullptr) return done(std::move(answer));
+  look_up(*zone, target,
+          [this, target, type, answer = std::move(answer), done = std::move(done)](Outcome<NodeRecords> node) mutable {
+            if (!node) return done(Answer{.rcode = Rcode::server_failure});
+            RrSet set = set_of(target, type, *node);
+            shuffle(&set);
+            if (!set.rdata.empty()) answer.answers.push_back(std::move(set));
+            done(std::move(answer));
           });
 }
 
@@ -167,7 +185,8 @@ Answer Responder::answer_from(const Served& zone, const Question& question, cons
     return answer;
   }
   RrSet set = set_of(question.name, question.type, node);
-  if (node.stands_for_targets && (question.type == Type::a || question.type == Type::aaaa) && !has_address(node)) {
+  const bool takes_alias = question.type == Type::a || question.type == Type::aaaa || question.type == Type::cname;
+  if (node.stands_for_targets && takes_alias && !has_address(node)) {
     set = set_of(question.name, Type::srv, node);
     set.type = Type::cname;
     if (!set.rdata.empty()) set.rdata = {Rdata(target_of(Type::srv, set.rdata[random_.below(set.rdata.size())]))};

@@ -66,6 +66,7 @@ class Responder {
   void shuffle(RrSet* set);
   std::vector<Name> targets_of(const Answer& answer, size_t bytes_max);
   // Adds the addresses of what the records point at, as far as they are in our zones.
+  void follow_alias(Answer answer, Type type, Done done);
   void add_addresses(Answer answer, size_t bytes_max, Done done);
   void tell_failure(const Name& name, const conclave::chubby::CallError& error);
 

@@ -35,7 +35,7 @@ struct Catalog::Query {
   std::string name;  // of a service or state, in lower case
   std::vector<std::string> tags;
   std::vector<std::pair<std::string, std::string>> node_meta;
-  std::string near;  // The instances on the machine of this name come first.
+  std::string near;  // The entries of the machine of this name come first.
   bool passing = false;
   uint64_t index = 0;
   Duration wait = kDefaultWait;
@@ -46,7 +46,8 @@ struct Catalog::Query {
   Result<> read(const std::string& own_name) {
     auto known = call == Call::health      ? check_parameters(request, {"index", "node-meta", "tag", "near", "passing"})
                  : call == Call::instances ? check_parameters(request, {"index", "node-meta", "tag", "near"})
-                                           : check_parameters(request, {"index", "node-meta"});
+                 : call == Call::services  ? check_parameters(request, {"index", "node-meta"})
+                                           : check_parameters(request, {"index", "node-meta", "near"});
     if (!known) return known;
     if (names_service() && name.empty()) return bad_request("the service name is missing");
     if (call == Call::state && name != "any" && !parse_status(name)) {
@@ -131,6 +132,15 @@ struct Catalog::Contents {
   }
 
   Json result(const Query& query) const {
+    Json found = unordered_result(query);
+    if (query.near.empty()) return found;
+    std::ranges::stable_partition(found.get_ref<Json::array_t&>(), [&](const Json& entry) {
+      return (query.call == Call::health ? entry["Node"] : entry)["Node"] == query.near;
+    });
+    return found;
+  }
+
+  Json unordered_result(const Query& query) const {
     if (query.call == Call::services) return names(query);
     if (query.call == Call::state) return checks_in_state(query);
     Json list = Json::array();
@@ -164,7 +174,6 @@ struct Catalog::Contents {
     for (const Instance& one : found->second.all) {
       if (query.selects(*one.member) && query.selects(one.row.service)) instances.push_back(&one);
     }
-    std::ranges::stable_partition(instances, [&](const Instance* one) { return one->member->name == query.near; });
     return instances;
   }
 

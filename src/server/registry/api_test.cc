@@ -50,7 +50,7 @@ class RegistryApiTest : public testing::Test {
         [&machine] { machine.saver->changed(); });
     const auto saved = read_saved_services(at.files);
     EXPECT_TRUE(machine.local->use_file(std::move(file)));
-    machine.local->restore(saved.value());
+    EXPECT_TRUE(machine.local->restore(saved.value()));
     machine.api = std::make_unique<RegistryApi>(
         RegistryApi::Parts{.agent = *machine.agent,
                            .clock = at.clock,
@@ -124,6 +124,9 @@ TEST_F(RegistryApiTest, SelectsByHealthTagAndMachine) {
   EXPECT_THAT(nodes(3, "web?tag=b&tag=a"), ElementsAre("m1"));
   EXPECT_THAT(nodes(3, "web?node-meta=rack:2"), ElementsAre("m2"));
   EXPECT_THAT(nodes(2, "web?near=_agent"), ElementsAre("m2", "m1"));
+  for (const char* const list : {"catalog/nodes", "health/checks/web", "health/state/any"}) {
+    EXPECT_EQ(Json::parse(get(1, std::string(list) + "?near=m2").body)[0]["Node"], "m2") << list;
+  }
   EXPECT_THAT(nodes(2, "web?near=m1"), ElementsAre("m1", "m2"));
   EXPECT_THAT(nodes(3, "other"), IsEmpty());
   EXPECT_EQ(Json::parse(get(3, "catalog/services").body), Json::parse(R"({"Web":["B","a"],"web":["a"]})"));

@@ -10,6 +10,7 @@
 #include "base/codec/text.h"
 #include "base/log.h"
 #include "base/server_number.h"
+#include "env/address.h"
 #include "replica/vitals/report.h"
 #include "server/registry/files.h"
 #include "settings/server_line.h"
@@ -171,9 +172,13 @@ void RegistryPart::announce() {
     service.reason = "the replica makes no progress";
   }
   if (registry::check_tag(shown_.cell)) service.tags = {shown_.cell};
-  for (const auto& [name, port] : shown_.services) {
+  for (const auto& [name, listen] : shown_.services) {
     service.name = name;
-    service.port = port;
+    service.port = listen.port;
+    // Clients may have another network than the replicas. A loopback address means nothing to other machines.
+    const bool is_own = !env::is_every_address(listen.host) && !registry::is_host_name(listen.host) &&
+                        (!http::is_loopback(listen.host) || http::is_loopback(shown_.host));
+    service.address = is_own ? listen.host : "";
     agent_->announce(service);
   }
 }

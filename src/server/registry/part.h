@@ -26,8 +26,8 @@ struct ReplicaOnShow {
   std::string cell;
   CellId cell_id;
   int64_t number = 0;
-  std::string host;                                        // where other replicas reach it
-  std::vector<std::pair<std::string, uint16_t>> services;  // their names and ports
+  std::string host;                                            // where other replicas reach it
+  std::vector<std::pair<std::string, env::Address>> services;  // their names, and where they listen
   // Does TLS between replicas prove which machine is one? Otherwise, every machine of the group could claim to be.
   bool replicas_are_proved = false;
 };

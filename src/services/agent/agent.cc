@@ -71,6 +71,9 @@ Result<> AgentCommand::start(const std::vector<registry::ServiceSpec>& services)
                  "gossip is not authenticated, so anyone who can reach the gossip port can forge registry updates: "
                  "give a file of shared keys with --keys");
   }
+  if (!options_.http_writers.empty() && http::is_loopback(http_->address().host)) {
+    log::warning("registry", "--http-writers has no effect while the HTTP port listens on loopback: set --http");
+  }
   if (!options_.cell_file.empty()) {
     meeting_ = std::make_unique<Meeting>(run_.service(), run_.executor(), *agent_, options_.cell_file);
   }
@@ -98,7 +101,12 @@ Result<> AgentCommand::start_services(const std::vector<registry::ServiceSpec>& 
   if (const auto used = services_->use_file(services); !used) {
     return fail(used.error().kind, fmt::format("{}: {}", options_.services_file, used.error().message));
   }
-  services_->restore(std::exchange(saved_, {}));
+  if (const auto restored = services_->restore(std::exchange(saved_, {})); !restored) {
+    return fail(restored.error().kind,
+                fmt::format("the services that were registered over HTTP no longer fit beside those of the services "
+                            "file: {}. Restore the previous file and deregister some of them",
+                            restored.error().message));
+  }
   return {};
 }
 
@@ -144,12 +152,14 @@ void AgentCommand::keep_memory() {
   // Whether there are other members is saved at once, because it decides whether the agent waits for them at its start.
   const Instant now = run_.world().env().clock.now();
   const bool is_urgent = memory.others.empty() != memory_.others.empty();
-  if (kept_at_ && (memory == memory_ || (!is_urgent && now - *kept_at_ < kKeepMemoryEvery))) return;
+  if (kept_at_ && ((memory == memory_ && !*is_unsaved_) || (!is_urgent && now - *kept_at_ < kKeepMemoryEvery))) return;
   kept_at_ = now;
   memory_ = memory;
   run_.world().env().snapshot_worker.submit(
-      [files = files_, memory = std::move(memory)] {
-        if (const auto written = registry::write_memory(*files, memory); !written) {
+      [files = files_, memory = std::move(memory), is_unsaved = is_unsaved_] {
+        const auto written = registry::write_memory(*files, memory);
+        *is_unsaved = !written;
+        if (!written) {
           log::warning("registry", "cannot save the agent's member ID and known members in its state directory",
                        {{"reason", written.error().message}});
         }

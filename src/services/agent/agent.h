@@ -1,6 +1,7 @@
 // The command agent: a member of a gossiping group for this machine, until SIGINT or SIGTERM.
 #pragma once
 
+#include <atomic>
 #include <memory>
 #include <optional>
 #include <string>
@@ -59,6 +60,7 @@ class AgentCommand {
   std::unique_ptr<http::Server> http_;
   std::unique_ptr<Meeting> meeting_;
   std::optional<Instant> kept_at_;  // when memory_ was last written
+  const std::shared_ptr<std::atomic<bool>> is_unsaved_ = std::make_shared<std::atomic<bool>>();  // That write failed.
 };
 
 }  // namespace conclave::cli

@@ -19,18 +19,30 @@ using chubby::Outcome;
 
 constexpr Duration kPauseAlone = Duration::seconds(30);
 constexpr Duration kPause = Duration::seconds(600);
+constexpr Duration kTurn = Duration::seconds(10);
 
 }  // namespace
 
 Meeting::Meeting(chubby::LockService& service, env::Executor& executor, registry::Agent& agent, std::string file)
-    : service_(service), executor_(executor), agent_(agent), file_(std::move(file)) {
+    : service_(service), executor_(executor), agent_(agent), file_(std::move(file)), random_(agent.run()) {
   service_.on_session(alive_.guard([this](chubby::SessionEvent event) {
     if (event == chubby::SessionEvent::expired) service_.restart();
   }));
   look();
+  take_turn();
+}
+
+// All agents in the file may have gone, and a new one then finds nobody. So about one member of the group reads the
+// file in each turn, and contacts the agents that it lists.
+void Meeting::take_turn() {
+  turn_timer_ = executor_.schedule(kTurn, [this] { take_turn(); });
+  const size_t others = agent_.addresses(SIZE_MAX).size();
+  if (others > 0 && !is_waiting_ && random_.below(others + 1) == 0) look();
 }
 
 void Meeting::look() {
+  is_waiting_ = true;
+  executor_.cancel(timer_);
   timer_ = executor_.schedule(agent_.alone() ? kPauseAlone : kPause, [this] { look(); });
   service_.open(file_, {.mode = {.write = true}, .creation = chubby::Creation::if_missing},
                 alive_.guard([this](const Outcome<Opened>& opened) {
@@ -45,6 +57,7 @@ void Meeting::read(HandleId handle) {
       service_.close(handle, nullptr);
       return tell("read", contents.error());
     }
+    is_waiting_ = false;
     std::string text = contents->contents;
     std::ranges::replace(text, '\n', ',');
     std::vector<std::string> lines = settings::parse_list(text);
@@ -73,7 +86,6 @@ void Meeting::write(HandleId handle, std::vector<std::string> lines, uint64_t ge
                             if (!written) tell("write", written.error());
                             return;
                           }
-                          executor_.cancel(timer_);
                           look();
                         }));
 }

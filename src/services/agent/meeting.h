@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "base/random.h"
 #include "client/chubby/lock_service.h"
 #include "env/executor.h"
 #include "registry/agent.h"
@@ -17,11 +18,15 @@ class Meeting {
 
   // Looks at once. REQUIRES: all outlive *this.
   Meeting(chubby::LockService& service, env::Executor& executor, registry::Agent& agent, std::string file);
-  ~Meeting() { executor_.cancel(timer_); }
+  ~Meeting() {
+    executor_.cancel(timer_);
+    executor_.cancel(turn_timer_);
+  }
   Meeting(const Meeting&) = delete;
   Meeting& operator=(const Meeting&) = delete;
 
  private:
+  void take_turn();
   void look();
   void read(chubby::HandleId handle);
   void write(chubby::HandleId handle, std::vector<std::string> lines, uint64_t generation);
@@ -31,7 +36,10 @@ class Meeting {
   env::Executor& executor_;
   registry::Agent& agent_;
   const std::string file_;
+  Random random_;
+  bool is_waiting_ = false;  // The last attempt to read the file has not succeeded yet.
   env::TimerId timer_ = 0;
+  env::TimerId turn_timer_ = 0;
   Alive alive_;
 };
 
