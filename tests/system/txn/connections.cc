@@ -49,7 +49,7 @@ void check_mariadb(const char* socket) {
   mysql_optionsv(connection, MYSQL_OPT_RECONNECT, &reconnects);
   expect(mysql_real_connect(connection, nullptr, "bank", nullptr, "bank", 0, socket, 0) != nullptr, "connect");
   // The library reports a lost transaction once, and may reconnect at the next statement.
-  const auto answers = [&] { return mysql_query(connection, "DO 0") == 0 || mysql_query(connection, "DO 0") == 0; };
+  const auto answers = [&] { return mysql_query(connection, "DO 1") == 0 || mysql_query(connection, "DO 2") == 0; };
   const auto participant = txn::mariadb(connection);
   expect(participant->begin(branch(1)).has_value(), "MariaDB can be enlisted");
   mysql_query(connection, "KILL CONNECTION CONNECTION_ID()");
