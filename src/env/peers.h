@@ -45,6 +45,7 @@ enum PeerFeature : uint64_t {
   kRenewsUrgently = 65536,     // takes the messages `touches partly heard`, `renewals` and `renewed`
   kHearsRefusals = 131072,     // takes vitals with the flag `refuses clients`
   kForwardsLocks = 262144,     // uses the channel `locks`
+  kReadsFormat4 = 524288,      // reads DataFormat::v4, and takes vitals with the size of the keyspace
 };
 
 // A frame overtakes those of later lanes. With a peer that lacks kSplitsFrames, all frames keep their order.
@@ -71,6 +72,7 @@ struct LinkTrouble {
 
 // Returns the newest data format that a replica with these features can read.
 constexpr DataFormat newest_format_of(uint64_t features) {
+  if ((features & kReadsFormat4) != 0) return DataFormat::v4;
   if ((features & kReadsFormat3) != 0) return DataFormat::v3;
   return (features & kReadsFormat2) != 0 ? DataFormat::v2 : DataFormat::v1;
 }

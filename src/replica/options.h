@@ -36,6 +36,7 @@ struct HistoryOptions {
   Duration age_max{0};                       // 0: age alone drops nothing
   Duration age_min = Duration::seconds(60);  // younger versions stay, whatever they take
   uint64_t bytes_max = 256 << 20;            // a server that knows its memory sets its own
+  Duration age_wanted{0};                    // Younger versions may exceed that size, unless memory is short.
   // The history also shrinks to keep the state below this size, for which the smallest disk of the cell has room.
   std::function<uint64_t()> state_bytes_max = [] { return UINT64_MAX; };
 };
@@ -108,6 +109,7 @@ struct Options {
   bool may_repair = true;  // as the master; a server clears it if its settings forbid membership changes
   DigestOptions digests;
   HistoryOptions history;
+  keys::PackingOptions packing;
   // A lease of the keyspace gets a checkpoint whenever it has run for this long without a renewal. 0: none does.
   // Only a finalized cell writes them.
   Duration lease_checkpoint_interval{0};

@@ -411,7 +411,7 @@ void Replica::adopt(const storage::SnapshotFile& file) {
   const bool ahead = file.meta.index > driver_.applied() || CONCLAVE_PLANT(overtaken_snapshot_installed);
   note_cell();
   if (ahead) roster_.restored();
-  keeper_.adopted(file, service_->memory_bytes());
+  keeper_.adopted(file, service_->counted_bytes());
   digests_.on_state_replaced();
   requests_.on_state_replaced();
   for (ReplicaObserver* observer : observers_) observer->on_state_replaced();

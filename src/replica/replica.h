@@ -230,7 +230,7 @@ class Replica final : public ReplicaPort,
   std::unique_ptr<WitnessLog> witness_log_;  // null: this is a full replica
   LogGap gap_;
   EntryApplier applier_{*service_, this};
-  Upkeep upkeep_{world_.executor, *service_, [this] { return healing(); }};
+  Upkeep upkeep_{world_, options_, *service_, [this] { return healing(); }};
   env::Job lease_timers_{world_.executor, "lease timers",
                          [this](Budget& budget) { return env::done_if(deadlines_.catch_up(budget)); }};
   std::vector<ReplicaObserver*> observers_;

@@ -15,7 +15,11 @@ namespace conclave::replica {
 Options Replica::with_disk_limits(Options options) {
   const state::EvaluatorSettings memory = options.evaluator;
   options.evaluator.state_bytes_max_now = [this, memory] {
-    return std::min<size_t>(memory.state_limit(), requests_.leads() ? progress_.state_bytes_max() : SIZE_MAX);
+    const size_t limit = memory.state_limit();
+    if (!requests_.leads()) return limit;
+    // The state must also fit into the replica that compresses it least.
+    return std::min<size_t>(limit - std::min<size_t>(limit / 2, progress_.keyspace_excess()),
+                            progress_.state_bytes_max());
   };
   options.evaluator.on_limit = [this, memory](std::string_view tenant) {
     if (tenant.empty() && progress_.state_bytes_max() < memory.state_limit()) return progress_.note_refused_write();

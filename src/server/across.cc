@@ -28,6 +28,9 @@ void limit(std::string_view setting, size_t* value, size_t max, settings::Report
   *value = max;
 }
 
+// Every five minutes, Kubernetes compacts up to the revision that it saw the time before.
+constexpr Duration kKubernetesHistory = Duration::seconds(11 * 60);
+
 // A journal file holds four of the longest requests; a smaller size is raised to that.
 void make_room_in_journal(size_t request_bytes_max, size_t* segment_bytes, settings::Report& report) {
   const size_t needed = (4 * request_bytes_max + kMiB - 1) / kMiB * kMiB;
@@ -76,7 +79,10 @@ void fit_buffers(Configuration& c, const settings::Report& report) {
   fit("clients.long_answers_bytes_max", &clients.long_answers_bytes_max, 16);
   fit("audit.queue_bytes_max", &c.audit.queue_bytes_max, 32);
   frontend::etcd::Limits& etcd = c.etcd.options.limits;
-  if (!report.given("etcd.history_bytes") && c.memory.bytes != 0) replica.history.bytes_max = c.memory.bytes / 8;
+  if (!report.given("etcd.history_bytes") && c.memory.bytes != 0) {
+    replica.history.bytes_max = c.memory.bytes / 8;
+    replica.history.age_wanted = kKubernetesHistory;
+  }
   fit("etcd.answer_bytes_max", &etcd.answer_bytes_max, 32, 4 * kMiB);
   fit("etcd.unsent_bytes_max", &etcd.unsent_bytes_max, 8, 8 * kMiB);
   etcd.watch_bytes_max = c.memory.share(16, kMiB, etcd.watch_bytes_max);

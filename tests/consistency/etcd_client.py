@@ -16,10 +16,23 @@ KEYS = [f"/keys/{number}" for number in range(3)]
 ALL_KEYS = {"key": b"/keys/", "range_end": b"/keys0"}
 LOCK = "/key-lock"
 LEASE_S = 2
+REPLAY_EVERY_S = 12  # Values are compressed after ten seconds at most.
+FILLER = random.Random(1).randbytes(400).hex()
 
 
 def account(number: int) -> bytes:
     return b"/accounts/%d" % number
+
+
+def padded(value: str) -> bytes:
+    """The registers have values that replicas compress, with a dictionary and against the next version."""
+    return f"{value} {FILLER} {value}".encode()
+
+
+def unpadded(stored: str) -> str:
+    """Wrong bytes are returned as they are, so the checkers see a value that nobody has written."""
+    value = stored.partition(" ")[0]
+    return value if stored.encode() == padded(value) else stored
 
 
 class Connected:
@@ -107,7 +120,7 @@ class EtcdClient(Connected):
         with self.recorded("read", key, synced=synced) as op:
             found = self.call("kv/range", key=key.encode(), serializable=not synced)["kvs"]
             kv = found[0] if found else {"value": "", "mod_revision": 0, "version": 0}
-            op.value, op.mzxid, op.version = kv["value"], kv["mod_revision"], kv["version"]
+            op.value, op.mzxid, op.version = unpadded(kv["value"]), kv["mod_revision"], kv["version"]
             self.revisions[key] = kv["mod_revision"]
             self.history.finish(op)
         return op
@@ -116,7 +129,7 @@ class EtcdClient(Connected):
         expected = self.revisions.get(key) if conditional else None
         compare = [] if expected is None else [{"key": key.encode(), "target": "MOD", "mod_revision": expected}]
         with self.recorded("write", key, value=self.workload.value(), expected=expected) as op:
-            put = {"key": key.encode(), "value": op.value.encode()}
+            put = {"key": key.encode(), "value": padded(op.value)}
             response = self.call("kv/txn", compare=compare, success=[{"request_put": put}])
             if response["succeeded"]:
                 op.mzxid = self.revisions[key] = response["header"]["revision"]
@@ -184,11 +197,15 @@ class EtcdClient(Connected):
 
 
 class EtcdWatcher(Connected):
-    """Watches the registers from the first revision on, and resumes after the last event that it has."""
+    """Watches the registers from the first revision on, and resumes after the last event that it has. It regularly
+    starts over as a new session, to read the versions that have been compressed meanwhile."""
 
     def work(self) -> None:
         revision, last = 0, None
+        replays, replay_at = 0, time.monotonic() + REPLAY_EVERY_S
         while not self.workload.abandoned.is_set() and (last is None or revision < last):
+            if last is None and time.monotonic() > replay_at:
+                revision, replays, replay_at = 0, replays + 1, time.monotonic() + REPLAY_EVERY_S
             with contextlib.suppress(Lost, Refused):
                 if last is None and self.workload.ending.is_set():
                     last = max((kv["mod_revision"] for kv in self.call("kv/range", **ALL_KEYS)["kvs"]), default=0)
@@ -196,8 +213,8 @@ class EtcdWatcher(Connected):
                 for response in self.responses("watch", create_request=ALL_KEYS | {"start_revision": revision + 1}):
                     for kv in (event["kv"] for event in response["events"]):
                         revision = kv["mod_revision"]
-                        self.history.begin(Op("event", kv["key"], ETCD, self.name, outcome=OK, value=kv["value"],
-                                              version=kv["version"], mzxid=revision))
+                        self.history.begin(Op("event", kv["key"], ETCD, f"{self.name}.{replays}", outcome=OK,
+                                              value=unpadded(kv["value"]), version=kv["version"], mzxid=revision))
                     if response["canceled"] or self.rng.random() < 0.01 or (last and revision >= last):
                         break
             self.disconnect()

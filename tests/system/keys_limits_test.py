@@ -9,10 +9,10 @@ import random
 import re
 import sys
 import time
-import urllib.request
 
 from harness.cases import expect, run_chosen
 from harness.cell import wait_for
+from harness.documents import metric
 from harness.keys_cell import DEADLINE_S, KeysCell
 from harness.released import unpack
 
@@ -25,11 +25,6 @@ bytes = 1000
 users = ["etcd:ann"]
 operations_per_second = 20
 """
-
-
-def metric(api, name):
-    with urllib.request.urlopen(f"{api.url}/metrics", timeout=DEADLINE_S) as response:
-        return int(re.search(rf"^{re.escape(name)} (\d+)", response.read().decode(), re.MULTILINE)[1])
 
 
 def tenants():

@@ -20,6 +20,7 @@ from kazoo.retry import KazooRetry
 from harness.cases import expect, run_chosen
 from harness.cell import HOST, conclave_binary, wait_for
 from harness.commands import run
+from harness.documents import check_documents, metric, write_documents
 from harness.keys_cell import BCRYPT_OF_SECRET, DEADLINE_S, KeysCell
 from harness.released import PREVIOUS, unpack
 from harness.superuser import AS_SUPER, SUPER_DIGEST
@@ -112,7 +113,8 @@ def old_cell_under_writes(cell):
         client.sync("/w")
         expect(writers[0].written <= set(map(int, client.get_children("/w"))), "nodes are lost")
         expect(client.exists("/session"), "the session has ended")
-        expect(writers[1].written <= {int(base64.b64decode(one["key"])) for one in cell.api().keys()}, "keys are lost")
+        numbered = cell.api().call("kv/range", key=b"0", range_end=b":")["kvs"]
+        expect(writers[1].written <= {int(base64.b64decode(one["key"])) for one in numbered}, "keys are lost")
 
 
 def summary(writers):
@@ -125,6 +127,37 @@ def previous_release_rolls_back():
         for program in cell.new, cell.old, cell.new:
             cell.roll(program)
     return summary(writers)
+
+
+def compressed_values_roll_back_until_finalized():
+    """Both releases send snapshots to each other, and the limit counts uncompressed sizes until the end."""
+    with MixedCell(PREVIOUS) as cell:
+        cell.settings |= {"conclave.memory.tree_bytes_max": 16 << 20, "conclave.storage.log_bytes_in_memory": 1 << 20,
+                          "conclave.etcd.history_min_ms": 3_600_000}
+        with old_cell_under_writes(cell) as writers:
+            api = cell.api()
+            expect(not write_documents(api, range(500)), "the old release refuses documents")
+            first = api.revision()
+            cell.roll(cell.new)
+            expect(not write_documents(api, range(500), version=2), "the new release refuses updates")
+            expect("space exceeded" in write_documents(api, range(500, 4000)), "it holds more than a rollback could")
+            expect(metric(api, "conclave_etcd_bytes") < 8 << 20, "nothing is compressed")
+            expect("counts them as uncompressed" in cell.status(), cell.status)
+            count = int(api.call("kv/range", key=b"/documents/", range_end=b"/documents0", count_only=True)["count"])
+            for program in cell.old, cell.new:
+                cell.roll(program)
+                for number in cell.replicas:
+                    check_documents(cell.api(number), count)
+                    check_documents(cell.api(number), 500, first)
+            cell.finalize("--yes")
+            expect(not write_documents(api, range(count, 6000)), "the finalized cell refuses documents")
+            cell.roll(cell.new)
+            check_documents(cell.api(3), 6000)
+            check_documents(cell.api(3), 500, first)
+        cell.launch(3, cell.old)
+        third = cell.replicas[3]
+        expect(third.process.wait(hang_guard(DEADLINE_S)) == 1 and "format version" in third.log_tail(), third.log_tail)
+        return summary(writers)
 
 
 def there_and_back(release):
@@ -216,7 +249,8 @@ def import_warns_until_finalized():
 
 CASES = {f"{case.__name__}_{release}": functools.partial(case, release)
          for case in (there_and_back, new_cell_refuses_the_old_release) for release in (FORMAT_1, FORMAT_2)}
-CASES |= {case.__name__: case for case in (previous_release_rolls_back, import_warns_until_finalized)}
+CASES |= {case.__name__: case for case in (previous_release_rolls_back, compressed_values_roll_back_until_finalized,
+                                           import_warns_until_finalized)}
 
 if __name__ == "__main__":
     sys.exit(run_chosen(CASES, __doc__))

@@ -16,6 +16,7 @@ client_session    7500  192
 chubby_messages   5000  192
 etcd              2000  256
 keys              4000  192
+packed_keys       1000  384
 proxy             3000  160
 client_replies   42000  192
 configuration    18000  384

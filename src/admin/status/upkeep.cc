@@ -21,6 +21,12 @@ std::string upkeep_text(const CellReport& cell) {
                         : "rollback: possible until you run `conclave upgrade finalize`\n";
   if (best->status.services.runs_as_etcd) out.clear();  // It would be mistaken for the rollback to etcd.
   if (upkeep.data_format && !upkeep.is_finalized) out += fmt::format("data format: {}\n", *upkeep.data_format);
+  if (const TreeUse& use = best->status.memory; use.has_keys && use.keyspace_bytes != 0) {
+    out += fmt::format(
+        "etcd keys and history: {:.1f} MiB in memory, {:.1f} MiB uncompressed{}\n",
+        static_cast<double>(use.keyspace_bytes) / (1 << 20), static_cast<double>(use.keyspace_plain_bytes) / (1 << 20),
+        upkeep.is_finalized ? "" : "; the memory limit counts them as uncompressed until the cell is finalized");
+  }
   const auto is_marked = [](const wire::admin::Member& member) { return member.mark != wire::admin::Mark::none; };
   if (upkeep.repair != wire::admin::Repair::disabled || std::ranges::any_of(best->status.members, is_marked)) {
     out += fmt::format("automatic repair: {}\n", upkeep.repair_text);

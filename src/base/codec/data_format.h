@@ -9,9 +9,10 @@ namespace conclave {
 enum class DataFormat : uint8_t {
   v1 = 1,  // release e81863dc
   v2 = 2,  // release 0.2.0: the cell record and lease checkpoints
-  v3 = 3,  // log entries with several transactions, and bcrypt hashes of etcd users
+  v3 = 3,  // release 0.3.0: log entries with several transactions, and bcrypt hashes of etcd users
+  v4 = 4,  // compressed etcd values in snapshots, and a memory limit that counts their compressed size
 };
 
-inline constexpr DataFormat kNewestDataFormat = DataFormat::v3;
+inline constexpr DataFormat kNewestDataFormat = DataFormat::v4;
 
 }  // namespace conclave

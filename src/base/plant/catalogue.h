@@ -349,6 +349,10 @@ namespace conclave::plant {
     "a watch continues after its user has lost the permission to read (K8)", "keys")                                   \
   X(deletion_ignores_budget, "", "state/keys/keyspace.cc",                                                             \
     "a range of keys is deleted in one turn, however large it is", "turns")                                            \
+  X(delta_against_newest, "", "state/keys/packing/values.cc",                                                          \
+    "an old version is compressed against the newest one instead of its successor", "keys")                            \
+  X(dictionary_not_saved, "", "state/keys/snapshot/cursor.cc",                                                         \
+    "a snapshot lacks a dictionary that was trained while it was being written", "keys")                               \
   X(heartbeats_wait_behind_entries, "", "env/link/peer_lanes.cc",                                                      \
     "heartbeats and votes wait for a slow link behind log entries", "links")                                           \
   X(resolved_name_forgotten, "", "env/link/name_cache.cc",                                                             \

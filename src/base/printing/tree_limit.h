@@ -15,6 +15,8 @@ struct TreeUse {
   uint64_t history_bytes = 0;      // old versions of etcd keys
   uint64_t overwritten_bytes = 0;  // the same without deleted keys; it is limited to half of `limit` (keys::room_in)
   bool has_refused = false;        // a write was refused for memory in the last minute
+  // The etcd keys with their history: in memory, and what they would take without compression.
+  uint64_t keyspace_bytes = 0, keyspace_plain_bytes = 0;
 
   // A full tree stays a little below its limit.
   bool is_full() const { return limit != 0 && bytes >= limit - limit / 20; }

@@ -25,7 +25,7 @@ uint64_t tree_bytes_of(const server::Configuration& configuration) {
   if (!source) return 0;
   if (source->in_use()) return tree_bytes_of_running(configuration);
   const auto held = source->read({.undecided = true});
-  return held ? held->service->memory_bytes() : 0;
+  return held ? held->service->counted_bytes() : 0;
 }
 
 }  // namespace

@@ -46,7 +46,7 @@ struct PeerOptions {
                       env::kKnowsFrontEnds | env::kTellsFigures | env::kHearsRanks | env::kComparesDigests |
                       env::kKnowsWitnesses | env::kKeepsKeys | env::kReadsFormat2 | env::kReadsFormat3 |
                       env::kSendsVitals | env::kSplitsFrames | env::kPullsRanges | env::kHearsSuspicions |
-                      env::kRenewsUrgently | env::kHearsRefusals | env::kForwardsLocks;
+                      env::kRenewsUrgently | env::kHearsRefusals | env::kForwardsLocks | env::kReadsFormat4;
 };
 
 // The frames exchanged with one peer, over all its connections.

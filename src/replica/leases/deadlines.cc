@@ -143,20 +143,8 @@ std::optional<state::KeysRequest> Deadlines::lease_checkpoints() {
 std::optional<state::KeysRequest> Deadlines::look_at_history(bool is_master) {
   const Instant now = clock_.now();
   if (!history_.note(service_.keyspace(), now) || !is_master) return std::nullopt;
-  // Puts are refused when the history has half of the limit, whatever `etcd.history_bytes` says (keys::room_in).
   const uint64_t bytes_max = std::min<uint64_t>(options_.evaluator.state_limit(), options_.history.state_bytes_max());
-  const keys::Keyspace& keyspace = service_.keyspace();
-  // Clients may still need old versions, so only as many go as it takes to get back to a comfortable size.
-  const uint64_t others =
-      service_.memory_bytes() - std::min<uint64_t>(service_.memory_bytes(), keyspace.history_bytes());
-  const uint64_t comfortable = bytes_max / 10 * 8;
-  const uint64_t allowed = std::min(bytes_max / 4, comfortable - std::min(comfortable, others));
-  const bool short_of_memory = service_.memory_bytes() > bytes_max / 10 * 9 || keyspace.history_bytes() > bytes_max / 4;
-  auto revision = history_.due(keyspace, now, short_of_memory ? allowed : UINT64_MAX);
-  // What the last revision has deleted goes only with a later one, which no client can make while puts are refused.
-  if (short_of_memory && keyspace.compacted() == keyspace.revision() && keyspace.history_bytes() > bytes_max / 32) {
-    revision = keyspace.revision() + 1;
-  }
+  const auto revision = history_.due(service_.keyspace(), service_.measure(), service_.counted_bytes(), bytes_max, now);
   if (!revision) return std::nullopt;
   return state::KeysRequest{encode(keys::Request{keys::Caller::cell(), keys::CompactRequest{*revision}})};
 }

@@ -8,6 +8,7 @@
 
 #include "base/time.h"
 #include "replica/options.h"
+#include "state/keys/sizes.h"
 
 namespace conclave::replica {
 
@@ -17,8 +18,9 @@ class HistoryBound {
 
   // Call it regularly. True: a second has passed, and it is time to ask due().
   bool note(const keys::Keyspace& keyspace, Instant now);
-  // The revision to compact to; nothing: the history stays. `bytes_max`: what memory allows it to keep.
-  std::optional<int64_t> due(const keys::Keyspace& keyspace, Instant now, uint64_t bytes_max) const;
+  // The revision to compact to; nothing: the history stays. The sizes are those of the whole state.
+  std::optional<int64_t> due(const keys::Keyspace& keyspace, keys::Measure measure, uint64_t state_bytes,
+                             uint64_t state_bytes_max, Instant now) const;
 
  private:
   struct Mark {

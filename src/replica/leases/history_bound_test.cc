@@ -17,8 +17,9 @@ struct Writes {
       EXPECT_TRUE(bound.note(master.keyspace, now));
     }
   }
-  int64_t due(bool short_of_memory = false) const {
-    return bound.due(master.keyspace, now, short_of_memory ? 0 : UINT64_MAX).value_or(0);
+  int64_t due(uint64_t state_bytes_max = UINT64_MAX) const {
+    return bound.due(master.keyspace, keys::Measure::plain, master.keyspace.plain_bytes(), state_bytes_max, now)
+        .value_or(0);
   }
 
   keys::testing::Master master;
@@ -40,14 +41,25 @@ TEST(HistoryBoundTest, WhatIsTooMuchGoesSoonerButNeverWhatIsYoung) {
   Writes writes({.age_max = {}, .bytes_max = 100'000});
   writes.go_on(80);
   EXPECT_EQ(writes.due(), 0);
-  EXPECT_EQ(writes.due(true), 21) << "the revision of a minute ago";
+  EXPECT_EQ(writes.due(0), 21) << "the revision of a minute ago";
   writes.go_on(120);
   writes.master.run(keys::CompactRequest{writes.due()});
-  EXPECT_NEAR(static_cast<double>(writes.master.keyspace.history_bytes()), 99'400, 600);
+  EXPECT_NEAR(static_cast<double>(writes.master.keyspace.sizes(keys::Measure::plain).history), 99'400, 600);
 
   Writes small({.bytes_max = 1000});
   small.go_on(60);
   EXPECT_EQ(small.due(), 0);
+}
+
+TEST(HistoryBoundTest, WantedVersionsExceedTheSizeUntilMemoryIsShort) {
+  Writes writes({.bytes_max = 100'000, .age_wanted = Duration::seconds(600)});
+  writes.go_on(600);
+  EXPECT_EQ(writes.due(), 0);
+  writes.go_on(100);
+  EXPECT_EQ(writes.due(), 101) << "the revision of ten minutes ago";
+  EXPECT_EQ(writes.due(3'000'000), 101);
+  writes.master.run(keys::CompactRequest{writes.due(900'000)});
+  EXPECT_NEAR(static_cast<double>(writes.master.keyspace.sizes(keys::Measure::plain).history), 299'400, 600);
 }
 
 }  // namespace history_bound_test

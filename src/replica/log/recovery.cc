@@ -120,7 +120,7 @@ Result<ReplicaOnDisk> recover(const env::World& world, const Options& options, F
     if (result) {
       recovered.log.snapshot_index = file.meta.index;
       recovered.log.snapshot_ballot = file.meta.ballot;
-      recovered.snapshot_state_bytes = recovered.service->memory_bytes();
+      recovered.snapshot_state_bytes = recovered.service->counted_bytes();
       loaded = true;
       break;
     }

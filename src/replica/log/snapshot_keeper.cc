@@ -87,11 +87,17 @@ void SnapshotKeeper::on_replayed(uint64_t transactions, uint64_t payload_bytes) 
 
 bool SnapshotKeeper::due() const {
   if (abandoned_) return false;
-  if (is_due_for_space_ || needs_retry()) return true;
+  if (is_due_for_space_ || needs_retry() || is_due_for_format()) return true;
   if (transactions_since_ < options_.snapshot_entries && bytes_since_ < options_.snapshot_bytes) return false;
   // Replicas apply the same log: they take their turns, so that a cell is never slowed by all of them at once.
   const uint64_t turn = 8 + options_.consensus.self.value % 4;
   return log_since() * 100 * 8 >= state_bytes_ * options_.snapshot_share_percent * turn && !lags();
+}
+
+// After a cell is finalized, a start should no longer need the memory for plain values. The disk budget also compares
+// the size of the state with that of the newest file.
+bool SnapshotKeeper::is_due_for_format() const {
+  return measure_ != service_.measure() && newest_state_bytes_ > 0 && service_.keyspace().is_open();
 }
 
 // Only a snapshot shows that the error has ended. One that lacks space waits for the budget instead.
@@ -113,7 +119,7 @@ bool SnapshotKeeper::lags() const {
 }
 
 uint64_t SnapshotKeeper::expected_bytes() const {
-  const uint64_t state = service_.memory_bytes();
+  const uint64_t state = service_.counted_bytes();
   const uint64_t newest = store_.list().empty() ? UINT64_MAX : store_.list().front().size;
   // What the state has gained since is assumed to be incompressible.
   return newest >= newest_state_bytes_ ? state : std::min(state, newest + state - std::min(state, newest_state_bytes_));
@@ -134,8 +140,9 @@ void SnapshotKeeper::begin_interval() {
   appended_before_ = driver_.journal().usage().bytes_appended;
   transactions_since_ = 0;
   bytes_since_ = 0;
-  state_bytes_ =
-      service_.approximate_data_bytes() + service_.node_count() * kNodeBytes + service_.keyspace().memory_bytes();
+  state_bytes_ = service_.approximate_data_bytes() + service_.node_count() * kNodeBytes +
+                 service_.keyspace().sizes(service_.measure()).total;
+  measure_ = service_.measure();
 }
 
 uint64_t SnapshotKeeper::log_since() const {
@@ -208,7 +215,7 @@ void SnapshotKeeper::begin_now(std::move_only_function<void()> done) {
                .zxid = service_.last_zxid(),
                .taken_ms = world_.clock.wall_ms()};
   job->began = world_.clock.now();
-  job->state_bytes = service_.memory_bytes();
+  job->state_bytes = service_.counted_bytes();
   job->applied_bytes = applied_bytes_;
   auto writer = store_.begin(job->meta, storage::SnapshotVersion{service_.snapshot_version()});
   if (!writer) {

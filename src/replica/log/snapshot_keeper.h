@@ -112,6 +112,7 @@ class SnapshotKeeper {
   };
 
   bool due() const;
+  bool is_due_for_format() const;
   bool needs_retry() const;
   bool lags() const;
   uint64_t log_since() const;
@@ -156,7 +157,8 @@ class SnapshotKeeper {
   uint64_t bytes_since_ = 0;
   uint64_t applied_bytes_ = 0;
   uint64_t applied_bytes_at_newest_ = 0;
-  uint64_t state_bytes_ = 0;  // about what it was when the newest one was begun
+  uint64_t state_bytes_ = 0;                      // about what it was when the newest one was begun
+  keys::Measure measure_ = keys::Measure::plain;  // at that time
   // Holds all nodes but those that changed since, as the service knows. Nothing: the next snapshot writes all.
   std::optional<storage::SnapshotFile> base_;
   uint64_t repeated_ = 0;  // bytes written of what changed, by all that took over the same nodes

@@ -73,7 +73,7 @@ void Repair::on_tick(ReplicaId master, bool is_fit_to_vote) {
   if (requests_.leads() && (record_.policy.enabled || record_.pending || !record_.marks.empty())) return lead();
   health_.forget();
   // A full tree may be slightly above the limit. A replica far above its own would refuse all writes as the master.
-  const bool has_memory = service_.memory_bytes() / 11 * 10 <= options_.evaluator.state_limit();
+  const bool has_memory = service_.counted_bytes() / 11 * 10 <= options_.evaluator.state_limit();
   if (record_.policy.enabled && is_fit_to_vote && has_memory && master != ReplicaId() &&
       master != options_.consensus.self) {
     world_.peers.send(master, encode(wire::peer::Healthy{options_.zone}), env::PeerLane::urgent);

@@ -37,7 +37,7 @@ DiskUse DiskWatch::use() const {
           .is_shared = is_shared,
           .snapshots = keeper_.usage(),
           .journal = journal_.usage(),
-          .state_bytes = service_.memory_bytes()};
+          .state_bytes = service_.counted_bytes()};
 }
 
 std::string DiskWatch::error() const {

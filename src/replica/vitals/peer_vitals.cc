@@ -46,6 +46,7 @@ void PeerVitals::publish(Vitals own, Duration elapsed) {
     if (!sends_vitals(id)) continue;
     Vitals sent = own_;
     if ((world_.peers.features(id) & env::kHearsRefusals) == 0) sent.refuses_clients = false;
+    if ((world_.peers.features(id) & env::kReadsFormat4) == 0) sent.keyspace_bytes = 0;
     world_.peers.send(id, encode(sent), env::PeerLane::urgent);
   }
 }
@@ -135,6 +136,14 @@ uint64_t PeerVitals::state_bytes_max_of_quorum() const {
     return (of(id) == nullptr ? own_ : *of(id)).state_bytes_max;
   };
   return quorum_.reached_by(of_voter).value_or(own_.state_bytes_max);
+}
+
+uint64_t PeerVitals::keyspace_excess() const {
+  uint64_t largest = own_.keyspace_bytes;
+  for (const consensus::Member& member : roster_.current().members) {
+    if (const Vitals* const vitals = of(member.id)) largest = std::max(largest, vitals->keyspace_bytes);
+  }
+  return own_.keyspace_bytes == 0 ? 0 : largest - own_.keyspace_bytes;
 }
 
 uint64_t PeerVitals::state_bytes_max_of_all() const {

@@ -44,6 +44,8 @@ class PeerVitals final : public env::PeerReceiver {
   uint64_t state_bytes_max_of_quorum() const;
   // Returns the largest state that every voter's disk can hold, except for disks that are already full.
   uint64_t state_bytes_max_of_all() const;
+  // Returns by how much the largest keyspace of a member exceeds this replica's. Each compresses values in its own way.
+  uint64_t keyspace_excess() const;
 
  private:
   struct Peer {

@@ -5,8 +5,20 @@
 
 #include "base/log.h"
 #include "base/plant.h"
+#include "state/keys/keyspace.h"
 
 namespace conclave::replica {
+namespace {
+
+// Replicas count the same size unless they count compressed values.
+uint64_t comparable_bytes(const state::Service& service) {
+  const keys::Keyspace& keyspace = service.keyspace();
+  const bool counts_packed =
+      service.measure() == keys::Measure::packed && keyspace.values().figures().packed_plain_bytes > 0;
+  return counts_packed ? keyspace.settled_bytes() : 0;
+}
+
+}  // namespace
 
 void ProgressWatch::sample(bool has_work_to_apply, bool has_master, bool may_lead, bool is_current) {
   const Instant now = clock_.now();
@@ -50,9 +62,11 @@ void ProgressWatch::sample(bool has_work_to_apply, bool has_master, bool may_lea
                   .sync_time = disk_.journal_disk().recent(),
                   .syncs = disk_.syncs(),
                   .state_bytes_max = has_no_limit ? UINT64_MAX : disk_.state_bytes_max(),
-                  .refuses_clients = !is_current || options_.refuses_connections()},
+                  .refuses_clients = !is_current || options_.refuses_connections(),
+                  .keyspace_bytes = is_current ? comparable_bytes(service_) : 0},
                  elapsed);
   state_bytes_max_ = peers_.state_bytes_max_of_quorum();
+  keyspace_excess_ = peers_.keyspace_excess();
   move_goal(engine);
 }
 

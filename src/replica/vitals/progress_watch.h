@@ -21,6 +21,7 @@ class ProgressWatch {
                 Driver& driver, SnapshotKeeper& keeper, const FileCheck& files)
       : clock_(world.clock),
         options_(options),
+        service_(service),
         roster_(roster),
         driver_(driver),
         keeper_(keeper),
@@ -52,6 +53,8 @@ class ProgressWatch {
 
   // The master refuses writes that would make the state larger than this. If it is 0, it accepts only deletions.
   uint64_t state_bytes_max() const { return state_bytes_max_; }
+  // As PeerVitals::keyspace_excess(), at the last sample.
+  uint64_t keyspace_excess() const { return keyspace_excess_; }
   void note_refused_write();
   DiskStatus disk_status() const;
 
@@ -64,6 +67,7 @@ class ProgressWatch {
 
   const env::Clock& clock_;
   const Options& options_;
+  const state::Service& service_;
   const Roster& roster_;
   const Driver& driver_;
   const SnapshotKeeper& keeper_;
@@ -75,6 +79,7 @@ class ProgressWatch {
   Instant sampled_at_;
   std::optional<Instant> resumed_at_;
   uint64_t state_bytes_max_ = UINT64_MAX;
+  uint64_t keyspace_excess_ = 0;
   Index goal_, next_goal_;
   Instant goal_moves_at_{0};
   std::optional<Instant> refused_at_;

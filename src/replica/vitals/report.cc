@@ -82,7 +82,7 @@ admin::ReplicaStatus report_of(const ReplicaPort& replica) {
                .has_refused = status.disk.has_refused,
                .error = status.disk.error,
                .loss = status.disk.loss},
-      .memory = {.bytes = replica.state().memory_bytes()}};
+      .memory = {.bytes = replica.state().counted_bytes()}};
   if (status.master != ReplicaId()) report.master = number_of(status.master);
   for (const PeerStatus& peer : status.peers) {
     report.members.push_back(reported_member(peer));

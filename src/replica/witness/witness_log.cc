@@ -133,7 +133,7 @@ void WitnessLog::written(wire::peer::LogStart start, Result<storage::SnapshotFil
   } else if (options_.engine_observer != nullptr) {
     options_.engine_observer->on_snapshot(start.index);
   }
-  keeper_.adopted(*file, service_.memory_bytes());
+  keeper_.adopted(*file, service_.counted_bytes());
   forget(start.index);
   turns_.end_soon();
 }

@@ -93,7 +93,7 @@ std::vector<std::string> BackupPart::arguments() {
     words.emplace_back("--may-back-up");
     // In a container, running out of memory could kill the replica together with the round.
     const env::Memory& memory = world_.loop().memory();
-    const size_t needed = memory.total() + memory.limits().unaccounted + state.memory_bytes();
+    const size_t needed = memory.total() + memory.limits().unaccounted + state.counted_bytes();
     if (memory.limits().total == 0 || needed <= memory.limits().total) words.emplace_back("--may-replay");
   } else if (archived_ms_ != 0 && world_.env().clock.wall_ms() - backup_ms_ >= settings_.interval.ms()) {
     on_backup_failed("the state of this replica differs from that of another replica; run conclave doctor");

@@ -63,22 +63,37 @@ std::vector<PartFigures> EtcdPart::figures() const {
   const keys::Keyspace& keyspace = replica_.replica().state().keyspace();
   if (settings_.port == 0 && !keyspace.is_open()) return {};
   const frontend::etcd::ServerFigures figures = server_->figures();
-  return {
-      {.help = "Keys stored", .figures = {{"etcd_keys", keyspace.key_count()}}},
-      {.help = "Active leases", .figures = {{"etcd_leases", keyspace.leases().size()}}},
-      {.help = "Current revision", .figures = {{"etcd_revision", static_cast<uint64_t>(keyspace.revision())}}},
-      {.help = "Revision of the last compaction",
-       .figures = {{"etcd_compacted_revision", static_cast<uint64_t>(std::max<int64_t>(keyspace.compacted(), 0))}}},
-      {.help = "Memory used by the keyspace", .figures = {{"etcd_bytes", keyspace.memory_bytes()}}},
-      {.help = "Memory used by old versions of keys", .figures = {{"etcd_history_bytes", keyspace.history_bytes()}}},
-      {.help = "Open client connections", .figures = {{"etcd_connections", figures.connections}}},
-      {.help = "Requests in progress", .figures = {{"etcd_outstanding_requests", figures.under_way}}},
-      {.help = "Open watches on this replica", .figures = {{"etcd_watches", figures.watches}}},
-      {.help = "Watches that lag behind the current revision",
-       .figures = {{"etcd_watches_behind", figures.watches_behind}}},
-      {.kind = PartFigures::Kind::counter,
-       .help = "etcd v3 API requests received by this replica",
-       .figures = {{"etcd_requests", figures.requests}}}};
+  const keys::Values::Figures& values = keyspace.values().figures();
+  return {{.help = "Keys stored", .figures = {{"etcd_keys", keyspace.key_count()}}},
+          {.help = "Active leases", .figures = {{"etcd_leases", keyspace.leases().size()}}},
+          {.help = "Current revision", .figures = {{"etcd_revision", static_cast<uint64_t>(keyspace.revision())}}},
+          {.help = "Revision of the last compaction",
+           .figures = {{"etcd_compacted_revision", static_cast<uint64_t>(std::max<int64_t>(keyspace.compacted(), 0))}}},
+          {.help = "Memory used by the keyspace", .figures = {{"etcd_bytes", keyspace.memory_bytes()}}},
+          {.help = "Memory used by old versions of keys",
+           .figures = {{"etcd_history_bytes", keyspace.sizes(keys::Measure::packed).history}}},
+          {.help = "Memory that the keyspace would use without compression",
+           .figures = {{"etcd_uncompressed_bytes", keyspace.plain_bytes()}}},
+          {.help = "Size of the values that are held compressed",
+           .figures = {{"etcd_compressed_value_bytes", values.packed_bytes}},
+           .in_mntr = false},
+          {.help = "Original size of the values that are held compressed",
+           .figures = {{"etcd_compressed_value_original_bytes", values.packed_plain_bytes}},
+           .in_mntr = false},
+          {.help = "Size of the values that wait for compression",
+           .figures = {{"etcd_compression_backlog_bytes", values.backlog_bytes}},
+           .in_mntr = false},
+          {.help = "Compression dictionaries in memory",
+           .figures = {{"etcd_compression_dictionaries", keyspace.values().dictionaries().all().size()}},
+           .in_mntr = false},
+          {.help = "Open client connections", .figures = {{"etcd_connections", figures.connections}}},
+          {.help = "Requests in progress", .figures = {{"etcd_outstanding_requests", figures.under_way}}},
+          {.help = "Open watches on this replica", .figures = {{"etcd_watches", figures.watches}}},
+          {.help = "Watches that lag behind the current revision",
+           .figures = {{"etcd_watches_behind", figures.watches_behind}}},
+          {.kind = PartFigures::Kind::counter,
+           .help = "etcd v3 API requests received by this replica",
+           .figures = {{"etcd_requests", figures.requests}}}};
 }
 
 std::vector<process::Metric> EtcdPart::exported_metrics() const {

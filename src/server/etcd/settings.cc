@@ -67,7 +67,7 @@ std::vector<settings::Setting> etcd_section(EtcdSettings& s, replica::Options& r
        "Age at which the master compacts old versions of keys (0 means compaction by size only).", 0, 3650 * kDay},
       {"etcd.history_bytes", "", &history.bytes_max, "bytes",
        "Size of old key versions above which the master compacts them, at most 1/4 of the tree's limit. The default "
-       "is 1/8 of `memory.bytes`, if known.",
+       "is 1/8 of `memory.bytes`, if known, and then the last 11 minutes may take up to 1/3 of the tree's limit.",
        0, kBytesMax},
       {"etcd.history_min_ms", "", &history.age_min, "ms",
        "Minimum age of key versions before automatic compaction. If overwritten values use half of "

@@ -14,7 +14,7 @@ namespace {
 // is an estimate. A replica with as much memory as the master must still be able to restart. Earlier releases
 // reserved nothing for deletions.
 bool fits(const state::Service& state, uint64_t limit) {
-  return state.memory_bytes() - state.keyspace().reserved_bytes() <= limit + limit / 10;
+  return state.counted_bytes() - state.keyspace().reserved_bytes() <= limit + limit / 10;
 }
 
 }  // namespace
@@ -54,7 +54,7 @@ void MemoryPart::look() {
   govern();
   const uint64_t limit = limit_->tree_bytes_max();
   if (limit == 0) return;
-  const uint64_t used = replica_.replica().state().memory_bytes();
+  const uint64_t used = replica_.replica().state().counted_bytes();
   has_fitted_ = has_fitted_ || (fits(replica_.replica().state(), limit) && replica_.replica().serving());
   const uint64_t warning = limit / 100 * settings_.warning_percent;
   if (warned_ == (used >= (warned_ ? warning / 10 * 9 : warning))) return;
@@ -124,12 +124,15 @@ void MemoryPart::describe(wire::admin::ReplicaStatus* status) const {
   const state::Service& state = replica_.replica().state();
   const keys::Keyspace& keyspace = state.keyspace();
   const uint64_t limit = limit_->tree_bytes_max();
-  status->memory = {.bytes = state.memory_bytes(),
+  const keys::Sizes sizes = state.counted_sizes();
+  status->memory = {.bytes = sizes.total,
                     .limit = limit,
                     .has_keys = keyspace.key_count() != 0,
-                    .history_bytes = keyspace.history_bytes(),
-                    .overwritten_bytes = keyspace.history_bytes() - keyspace.deleted_bytes(),
-                    .has_refused = refusals_->is_recently_full()};
+                    .history_bytes = sizes.history,
+                    .overwritten_bytes = sizes.overwritten,
+                    .has_refused = refusals_->is_recently_full(),
+                    .keyspace_bytes = keyspace.memory_bytes(),
+                    .keyspace_plain_bytes = keyspace.plain_bytes()};
   status->never_fitted = has_never_fitted();
 }
 
@@ -147,7 +150,8 @@ std::vector<PartFigures> MemoryPart::figures() const {
   describe(&status);
   const TreeUse& data = status.memory;
   std::vector<PartFigures> all{
-      {.help = "Memory used by the tree, including etcd keys", .figures = {{"tree_bytes", data.bytes}}},
+      {.help = "Memory used by the tree, including etcd keys, which count as uncompressed before data format 4",
+       .figures = {{"tree_bytes", data.bytes}}},
       {.help = "Nominal tree memory limit; 0 if unknown", .figures = {{"tree_bytes_max", data.limit}}},
       {.help = "Memory used by overwritten values of etcd keys, which may take half of the tree's limit",
        .figures = {{"tree_overwritten_bytes", data.overwritten_bytes}}},

@@ -22,10 +22,10 @@ Bytes end_of_prefix(Bytes prefix) {
 }
 
 Json version_json(const keys::Version& version) {
-  const keys::Entry entry = version.entry();
+  const keys::Entry entry = version.fields();
   return {{"revision", std::to_string(entry.mod_revision)},
           {"version", entry.version},
-          {"bytes", entry.value.size()},
+          {"bytes", version.value_size()},
           {"lease", entry.lease == 0 ? Json() : Json(lease_text(entry.lease))}};
 }
 
@@ -87,11 +87,14 @@ Json history_of(const keys::Keyspace& keyspace, BytesView key) {
   if (version == nullptr) return nullptr;
   Json versions = Json::array();
   bool is_base = false;  // the version that the last compaction has kept
-  for (; version != nullptr && !is_base && versions.size() < kVersionsMax; version = version->previous) {
+  Bytes buffer;
+  Budget budget(5'000'000);  // for decompressing very large values
+  for (; version != nullptr && !is_base && versions.size() < kVersionsMax && !budget.is_spent();
+       version = version->previous) {
     if (version->mod_revision > keyspace.revision()) continue;  // its transaction is being applied
     is_base = version->mod_revision <= keyspace.compacted();
     versions.emplace_back(version_json(*version))["value"] =
-        base64_encode(version->entry().value.substr(0, kValueBytesMax));
+        base64_encode(keyspace.values().read(*version, &buffer, budget).value_or("").substr(0, kValueBytesMax));
   }
   return Json{{"versions", std::move(versions)},
               {"more", version != nullptr && !is_base},

@@ -109,7 +109,7 @@ class Meeting {
   void load() {
     const Instant began = now();
     const auto loaded = data_.load(bytes_max_);
-    if (loaded ? room_in(data_.state()->keyspace(), data_.state()->memory_bytes(), 0, bytes_max_) == 0
+    if (loaded ? room_in(data_.state()->keyspace().sizes(keys::Measure::packed), 0, bytes_max_) == 0
                : loaded.error().kind == ErrorKind::limit) {
       own_.blocker = fmt::format(
           "its keys exceed the memory limit of {} MiB, or their history half of that. Run `etcdctl compact`, or raise "

@@ -158,10 +158,11 @@ std::optional<std::string> Rollback::objection() const {
 
 void Rollback::begin() {
   if (const auto why = objection()) return answer(kRefused, *why);
-  const nlohmann::json json{{"index", replica_.status().applied.value + kEntriesAhead},
-                            {"term", replica_.state().last_zxid().epoch().value + kTermsAhead},
-                            {"members", to_json(members_())},
-                            {"historyFrom", replica_.state().keyspace().compaction_for(kHistoryBytesMax)}};
+  const nlohmann::json json{
+      {"index", replica_.status().applied.value + kEntriesAhead},
+      {"term", replica_.state().last_zxid().epoch().value + kTermsAhead},
+      {"members", to_json(members_())},
+      {"historyFrom", replica_.state().keyspace().compaction_for(kHistoryBytesMax, keys::Measure::plain)}};
   announce(keys::kClosureMember, std::string(keys::kClosedForRollback) + json_text(json));
 }
 

@@ -197,6 +197,12 @@ replica::Options Cell::options_of(ReplicaId id) const {
   options.history = {.age_max = plan_.history_age_max,
                      .age_min = plan_.history_age_min,
                      .bytes_max = static_cast<uint64_t>(plan_.history_bytes)};
+  if (plan_.documents_cold_after > Duration{0}) {
+    options.packing = {.cold_after = plan_.documents_cold_after,
+                       .backlog_bytes_max = 8 << 10,
+                       .sample_bytes = 2 << 10,
+                       .dictionary_life = Duration::seconds(2)};
+  }
   options.lease_checkpoint_interval = plan_.lease_checkpoints;
   options.transactions_per_entry_max = static_cast<size_t>(plan_.transactions_per_entry_max);
   options.finalizes_new_cell =

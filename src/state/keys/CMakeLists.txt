@@ -1,4 +1,4 @@
 conclave_module(state/keys
-  PLANTED course.cc keyspace.cc planner/planner.cc snapshot/loader.cc
+  PLANTED course.cc keyspace.cc packing/values.cc planner/planner.cc snapshot/cursor.cc snapshot/loader.cc
   DEPS base
-  LIBS fmt::fmt absl::btree absl::function_ref absl::inlined_vector)
+  LIBS ${ZSTD_LIBRARY} fmt::fmt absl::btree absl::function_ref absl::inlined_vector)

@@ -8,6 +8,9 @@
 namespace conclave::keys {
 namespace {
 
+// Decompression counts as effort, so that a small keyspace of huge values cannot hold up the writes for long.
+constexpr size_t kUnpackedBytesPerLook = 2 << 10;
+
 std::strong_ordering order_of(const Entry& entry, const Compare& compare) {
   switch (compare.target) {
     case CompareTarget::version:
@@ -43,6 +46,7 @@ struct Decider {
   const View& view;
   Searches& searches;
   Course course = {};
+  Bytes buffer = {};
 
   // It must hold for every key of its range. Without any the numbers are 0, and no compare of values holds.
   std::expected<bool, Code> holds(const Compare& compare) {
@@ -54,9 +58,14 @@ struct Decider {
     }
     bool any = false;
     const auto fails = searches.run([&](Searches::Progress at) -> std::optional<bool> {
-      return view.any_of(span_of(compare), at, [&](const Entry& entry) {
+      return view.any_of(span_of(compare), at, [&](const Seen& seen) {
         at.budget.spend(compare.value.size() / 8);
         any = true;
+        Entry entry = seen.entry;
+        if (compare.target == CompareTarget::value && seen.holder != nullptr) {
+          entry.value = view.keyspace().entry_of(*seen.holder, &buffer, at.budget).value;
+          if (seen.holder->is_packed()) *at.looked_at += entry.value.size() / kUnpackedBytesPerLook;
+        }
         return !holds_for(entry, compare);
       });
     });
@@ -64,7 +73,7 @@ struct Decider {
     if (*fails) return false;
     if (compare.target != CompareTarget::value && holds_for({}, compare)) return true;
     return searches.run([&](Searches::Progress at) {
-      return any ? true : view.any_of(span_of(compare), at, [](const Entry&) { return true; });
+      return any ? true : view.any_of(span_of(compare), at, [](const Seen&) { return true; });
     });
   }
 

@@ -17,13 +17,11 @@ namespace conclave::keys {
 class Effort {
  public:
   explicit Effort(const Keyspace& keyspace)
-      : left_(static_cast<int64_t>(4 * (keyspace.index_size() + history_size(keyspace))) + kAlways) {}
+      : left_(static_cast<int64_t>(4 * (keyspace.index_size() + keyspace.history_length())) + kAlways) {}
   // False: that was too much.
   bool spend(size_t keys) { return (left_ -= static_cast<int64_t>(keys)) >= 0; }
 
  private:
-  static uint64_t history_size(const Keyspace& keyspace) { return keyspace.history_bytes() / version_bytes(0); }
-
   static constexpr int64_t kAlways = 2'000'000;
   int64_t left_;
 };
@@ -73,12 +71,22 @@ class Searches {
   bool is_unfinished_ = false;
 };
 
+// An existing key in a View. Most requests do not need its value, so an applied one is not decompressed yet.
+struct Seen {
+  Entry entry;
+  const Version* holder = nullptr;  // If it is set, it has the value instead of `entry`.
+
+  static Seen of(const Version& version) { return {version.fields(), &version}; }
+  size_t value_size() const { return holder == nullptr ? entry.value.size() : holder->value_size(); }
+};
+
 // The keys before a transaction.
 class View {
  public:
-  using Test = absl::FunctionRef<bool(const Entry&)>;
+  using Test = absl::FunctionRef<bool(const Seen&)>;
 
   virtual ~View() = default;
+  virtual const Keyspace& keyspace() const = 0;
   virtual int64_t revision() const = 0;
   virtual int64_t compacted() const = 0;
   // As Keyspace::any_of.

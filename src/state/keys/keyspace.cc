@@ -31,9 +31,9 @@ const Version* existing(const Version* version) {
 
 }  // namespace
 
-uint64_t Entry::digest() const {
+uint64_t Entry::digest(uint64_t value_hash) const {
   return digest_of_words({static_cast<uint64_t>(create_revision), static_cast<uint64_t>(mod_revision),
-                          static_cast<uint64_t>(version), static_cast<uint64_t>(lease), xxh3_64(key), xxh3_64(value)});
+                          static_cast<uint64_t>(version), static_cast<uint64_t>(lease), xxh3_64(key), value_hash});
 }
 
 Keyspace::~Keyspace() {
@@ -51,7 +51,7 @@ void Keyspace::clear(Discarded& discarded) {
   lease_walks_.clear();
   discarded.take(leases_);
   checkpoints_.clear();
-  values_.keep_alive_in(discarded);
+  values_.clear(discarded);
   discarded.take(keys_, [](Key* key, Discarded&) { free_key(key); });
   names_.clear(discarded);
   census_.clear();
@@ -65,6 +65,7 @@ void Keyspace::clear(Discarded& discarded) {
   revision_ = 1;
   compacted_ = -1;
   totals_ = {};
+  deleted_and_swept_ = 0;
   deleted_ = swept_ = first_kept_ = live_digest_ = live_count_ = leases_digest_ = checkpoints_digest_ = bytes_ = 0;
 }
 
@@ -102,7 +103,7 @@ bool Keyspace::apply_some(const ChangeFact& fact, Partial& at, Budget& budget) {
   for (; at.place < fact.writes.size(); ++at.place) {
     if (budget.is_spent()) return false;
     if (const auto* const put = std::get_if<PutFact>(&fact.writes[at.place])) {
-      const size_t bytes = put->key.size() + write(*put, fact.revision, at.place).value_size();
+      const size_t bytes = put->key.size() + write(*put, fact.revision, at.place, budget).value_size();
       budget.spend(2 * cost::kUpdate + bytes / 2);
     } else if (!delete_some(std::get<Span>(fact.writes[at.place]), fact.revision, at, budget)) {
       return false;
@@ -112,12 +113,13 @@ bool Keyspace::apply_some(const ChangeFact& fact, Partial& at, Budget& budget) {
   return true;
 }
 
-const Version& Keyspace::write(const PutFact& put, int64_t revision, uint32_t place) {
+const Version& Keyspace::write(const PutFact& put, int64_t revision, uint32_t place, Budget& budget) {
   Key* const key = key_named(put.key);
   const Version* const before = existing(key->newest);
   CONCLAVE_ASSERT(put.version == (before == nullptr ? 1 : before->put().version + 1));
   if (put.keeps_value) CONCLAVE_ASSERT(before != nullptr);
-  const BytesView value = put.keeps_value ? before->value() : put.value;
+  Bytes buffer;
+  const BytesView value = put.keeps_value ? entry_of(*before, &buffer, budget).value : put.value;
   Version* const version =
       add_version(key, {put.key, value, put.create_revision, revision, put.version, put.lease}, place);
   add_to_history(version);
@@ -240,13 +242,14 @@ Key* Keyspace::key_named(BytesView name) {
   return key;
 }
 
-Version* Keyspace::add_version(Key* key, const Entry& entry, uint32_t place) {
+Version* Keyspace::add_version(Version* version) {
+  Key* const key = version->key;
   const Version* const before = existing(key->newest);
   if (before != nullptr) {
     live_digest_ -= before->put().digest;
     --live_count_;
   }
-  key->newest = make_version(key, entry, place, values_);
+  key->newest = version;
   census_.written(*key->newest);
   page_marks_.on_written(key->newest->mod_revision);
   bytes_ += version_bytes(*key->newest);
@@ -286,6 +289,28 @@ const Version* Keyspace::find(BytesView key, Moment moment) const {
   return found == nullptr ? nullptr : found->at(moment);
 }
 
+Entry Keyspace::entry_of(const Version& version, Bytes* buffer, Budget& budget, Need need) const {
+  Entry entry = version.fields();
+  if (!version.is_packed()) {
+    entry.value = version.stored();
+  } else if (need == Need::size) {
+    if (buffer->size() < version.value_size()) buffer->resize(version.value_size());
+    entry.value = BytesView(*buffer).substr(0, version.value_size());
+  } else {
+    const auto value = values_.read(version, buffer, budget);
+    CONCLAVE_ASSERT(value.has_value());
+    entry.value = *value;
+  }
+  return entry;
+}
+
+KeyValue Keyspace::copy_of(const Version& version, Budget& budget) const {
+  KeyValue kv = version.fields().copy();
+  const BytesView value = entry_of(version, &kv.value, budget).value;
+  if (!version.is_packed()) kv.value = value;
+  return kv;
+}
+
 // --- the history
 
 uint64_t Keyspace::first_change_after(Moment moment) const {
@@ -310,23 +335,6 @@ void Keyspace::compact(int64_t revision) {
   compacted_ = revision;
 }
 
-int64_t Keyspace::compaction_for(uint64_t history_bytes) const {
-  if (this->history_bytes() <= history_bytes) return compacted_;
-  const auto first = std::ranges::partition_point(
-      history_, [&](const Change& change) { return totals_.bytes - change.before.bytes > history_bytes; });
-  return std::min(std::prev(first)->version->mod_revision + 1, revision_);
-}
-
-uint64_t Keyspace::deleted_bytes() const {
-  const auto samples_before = [](uint64_t position) { return (position + kChangesPerSample - 1) / kChangesPerSample; };
-  const uint64_t sample = samples_before(first_kept_) - samples_before(swept_);
-  return sample < deleted_before_.size() ? deleted_ - deleted_before_[sample] : 0;
-}
-
-uint64_t Keyspace::compacted_bytes_from(uint64_t position) const {
-  return position < first_kept_ ? totals_at(first_kept_).bytes - totals_at(position).bytes : 0;
-}
-
 // The version itself stays as a part of the base, unless it is a deletion; all that it has replaced goes.
 size_t Keyspace::sweep(size_t versions) {
   const uint64_t wanted = versions, bytes_before = bytes_;
@@ -336,6 +344,7 @@ size_t Keyspace::sweep(size_t versions) {
   }
   for (; versions > 0 && can_sweep_history(); --versions, ++swept_) {
     Version* const version = history_.front().version;
+    if (version->is_deletion()) deleted_and_swept_ += totals_at(swept_ + 1).bytes - totals_at(swept_).bytes;
     history_.pop_front();
     if (unwritten_) unwritten_->on_swept(swept_, *version);
     if (swept_ % kChangesPerSample == 0) deleted_before_.pop_front();
@@ -357,25 +366,32 @@ void Keyspace::free_from(Version* version) {
   while (version != nullptr) {
     bytes_ -= version_bytes(*version);
     Version* const dropped = std::exchange(version, version->previous);
+    values_.forget(*dropped);
     if (!unwritten_ || !unwritten_->retain(swept_, dropped)) free_version(dropped);
   }
 }
 
-// Readers and the history point to versions, so only keys that neither of them has can move.
+// Readers and the history point to versions, so only keys that neither of them has can move. Values always can.
 bool Keyspace::defragment(Bytes* next, Budget& budget) {
-  if (!pins_->empty()) return true;
   const int64_t in_history = history_.empty() ? INT64_MAX : history_.front().version->mod_revision;
   for (auto place = keys_.lower_bound(BytesView(*next)); place != keys_.end(); ++place, budget.spend(cost::kItem)) {
     Key* const key = *place;
     if (budget.is_spent()) return *next = key->name(), false;
     Version* const version = key->newest;
-    if (version->previous != nullptr || version->mod_revision >= in_history) continue;
+    if (version->is_packable()) {
+      values_.move_value(*version);
+      budget.spend(cost::kItem + version->stored().size());
+    }
+    if (!pins_->empty() || version->previous != nullptr || version->mod_revision >= in_history) continue;
     if (unwritten_ && unwritten_->refers_to(*version)) continue;
-    Key* const moved = copy_key(*key, values_);
-    names_.replace(key, moved);
-    if (version->lease() != 0) replace_in(leases_.at(version->lease()).keys.find(key), moved);
-    replace_in(place, moved);
     budget.spend(cost::kUpdate + key->size + version->allocated_bytes());
+    Key* const moved = make_key(key->name());
+    *moved = *key;
+    moved->newest = values_.move_version(std::exchange(key->newest, nullptr));
+    moved->newest->key = moved;
+    names_.replace(key, moved);
+    if (const int64_t lease = moved->newest->lease(); lease != 0) replace_in(leases_.at(lease).keys.find(key), moved);
+    replace_in(place, moved);
     free_key(key);
   }
   return true;
@@ -399,12 +415,6 @@ uint64_t Keyspace::digest_with(uint64_t of_live_keys, uint64_t of_history) const
   const int64_t compacted = CONCLAVE_PLANT(snapshot_forgets_mark) ? 0 : compacted_;
   return digest_of_words({static_cast<uint64_t>(revision_), static_cast<uint64_t>(compacted), of_live_keys, of_history,
                           leases_digest_ + checkpoints_digest_, users_.digest(), urls});
-}
-
-uint64_t room_in(const Keyspace& keyspace, uint64_t state_bytes, uint64_t proposed, uint64_t bytes_max) {
-  const auto left = [&](uint64_t used, uint64_t max) { return max - std::min(max, used + proposed); };
-  return std::min(left(state_bytes, bytes_max),
-                  left(keyspace.history_bytes() - keyspace.deleted_bytes(), bytes_max / 2));
 }
 
 }  // namespace conclave::keys

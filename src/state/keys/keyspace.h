@@ -21,12 +21,13 @@
 #include <vector>
 
 #include "absl/container/btree_map.h"
-#include "base/memory/value_blocks.h"
 #include "base/work/budget.h"
 #include "base/work/discarded.h"
 #include "state/keys/census.h"
 #include "state/keys/fact.h"
+#include "state/keys/packing/values.h"
 #include "state/keys/pin.h"
+#include "state/keys/sizes.h"
 #include "state/keys/store/name_index.h"
 #include "state/keys/store/page_marks.h"
 #include "state/keys/store/unwritten.h"
@@ -34,6 +35,9 @@
 #include "state/keys/version.h"
 
 namespace conclave::keys {
+
+// A reader that needs only the size of a value may get other bytes of that size, which saves decompressing it.
+enum class Need : uint8_t { value, size };
 
 class Keyspace {
  public:
@@ -118,6 +122,16 @@ class Keyspace {
     return found == nullptr ? nullptr : found->newest;
   }
 
+  // Returns the version with its value, which is valid until the keyspace or `*buffer` changes. The budget pays for
+  // decompression. If that fails, the memory is damaged, and the process stops instead of returning other bytes.
+  Entry entry_of(const Version& version, Bytes* buffer, Budget& budget, Need need = Need::value) const;
+  KeyValue copy_of(const Version& version, Budget& budget) const;
+  KeyValue copy_of(const Version& version) const {
+    Budget all = Budget::unlimited();
+    return copy_of(version, all);
+  }
+  const Values& values() const { return values_; }
+
   // --- the history, by positions that stay until the keyspace is cleared. What an apply has compacted can be read
   // until the next sweep.
   uint64_t first_change_of(int64_t revision) const;  // or of a later one
@@ -132,12 +146,10 @@ class Keyspace {
   uint64_t bytes_held_by(const Pin& pin) const { return compacted_bytes_from(pin.position()); }
   // The memory of compacted versions that the running snapshot has yet to write. It is not part of memory_bytes().
   uint64_t bytes_held_by_snapshot() const { return unwritten_ ? unwritten_->retained_bytes() : 0; }
-  // What a compaction of everything would free.
-  uint64_t history_bytes() const { return totals_.bytes - totals_at(first_kept_).bytes; }
-  // About how much of that belongs to deleted keys, and was in use before they were deleted.
-  uint64_t deleted_bytes() const;
-  // The lowest revision at which a compaction leaves at most so much of that, or revision().
-  int64_t compaction_for(uint64_t history_bytes) const;
+  // The lowest revision at which a compaction leaves at most so much history, or revision(). For Measure::packed, it
+  // assumes that all of the history is compressed equally well.
+  int64_t compaction_for(uint64_t history_bytes, Measure measure) const;
+  size_t history_length() const { return end_of_changes() - first_kept_; }
 
   const absl::btree_map<int64_t, Lease>& leases() const { return leases_; }
   // The seconds that leases had left at their last checkpoint, by ID. A renewal removes the checkpoint.
@@ -149,10 +161,18 @@ class Keyspace {
   uint64_t digest() const;
   uint64_t key_count() const { return live_count_; }
   size_t index_size() const { return keys_.size(); }  // with deleted keys that are still in the history
-  uint64_t memory_bytes() const {
+  Sizes sizes(Measure measure) const;
+  // The same as the `total` of each measure.
+  uint64_t plain_bytes() const {
     return bytes_ + reserved_bytes() + leases_.size() * kLeaseBytes + checkpoints_.size() * kCheckpointBytes +
            users_.memory_bytes();
   }
+  uint64_t memory_bytes() const {
+    return plain_bytes() + values_.dictionaries().memory_bytes() -
+           static_cast<uint64_t>(values_.figures().saved.total());
+  }
+  // The same without the memory that the sweep and the packer have yet to look at, so that replicas can compare it.
+  uint64_t settled_bytes() const;
   // The part of that which is set aside for deletions.
   uint64_t reserved_bytes() const { return live_count_ * kDeletionBytes; }
 
@@ -160,10 +180,12 @@ class Keyspace {
   friend class Cursor;
   friend class LeaseWalk;
   friend class Loader;
+  friend class Packer;
   friend class Range;
   friend class Scan;
   friend class Scrub;
   friend class StretchWalk;
+  friend class VersionWalk;
 
   // Sums over the history, so that a compaction needs only a search.
   struct Totals {
@@ -204,11 +226,14 @@ class Keyspace {
   void apply_one(const RestoreRequest& fact, Verdict* verdict);
   void apply_one(const CheckpointFact& fact, Verdict* verdict);
   void remove_checkpoint(int64_t lease);
-  const Version& write(const PutFact& put, int64_t revision, uint32_t place);
+  const Version& write(const PutFact& put, int64_t revision, uint32_t place, Budget& budget);
   // Made without a version if it is not there.
   Key* key_named(BytesView name);
   // Makes it the newest version of its key. Leases are the caller's business.
-  Version* add_version(Key* key, const Entry& entry, uint32_t place);
+  Version* add_version(Key* key, const Entry& entry, uint32_t place) {
+    return add_version(values_.make_version(key, entry, place));
+  }
+  Version* add_version(Version* version);
   void add_to_history(Version* version);
   // Y2, after `version` was added.
   void move_to_lease(const Version& version);
@@ -219,6 +244,10 @@ class Keyspace {
   }
   bool can_sweep_history() const { return swept_ < first_kept_ && (pins_->empty() || swept_ < *pins_->begin()); }
   uint64_t compacted_bytes_from(uint64_t position) const;
+  // About how much of the history belongs to deleted keys, and was in use before they were deleted.
+  uint64_t deleted_bytes() const;
+  // The memory of some history, at the average compression of all changes that the sweep has not freed.
+  uint64_t packed_bytes_of(uint64_t plain_history_bytes) const;
   // `ttl_seconds` is 0 if the lease is new.
   void tell_lease_walks(int64_t lease, int64_t ttl_seconds);
   static uint64_t digest_of(int64_t lease, int64_t ttl_seconds);
@@ -227,7 +256,8 @@ class Keyspace {
   bool open_ = false;
   int64_t revision_ = 1;
   int64_t compacted_ = -1;
-  ValueBlocks values_;
+  Users users_;
+  Values values_{users_};
   Index keys_;
   NameIndex names_;
   Census census_{keys_};
@@ -240,10 +270,10 @@ class Keyspace {
   // from swept_ on.
   uint64_t deleted_ = 0;
   std::deque<uint64_t> deleted_before_;
+  uint64_t deleted_and_swept_ = 0;
   std::optional<Partial> partial_;
   absl::btree_map<int64_t, Lease> leases_;
   absl::btree_map<int64_t, int64_t> checkpoints_;
-  Users users_;
   std::map<uint8_t, std::string> urls_;
 
   uint64_t live_digest_ = 0;  // the sum over the keys that exist
@@ -259,10 +289,5 @@ class Keyspace {
   std::shared_ptr<Pin::Positions> pins_ = std::make_shared<Pin::Positions>();
   mutable std::vector<std::weak_ptr<FormerLeases>> lease_walks_;
 };
-
-// What a request may still add, where the whole state may take `bytes_max`: the history gets at most half of that
-// (without deleted keys), so that a burst of writes here leaves room for the tree. `proposed`: what is not applied yet
-// will add.
-uint64_t room_in(const Keyspace& keyspace, uint64_t state_bytes, uint64_t proposed, uint64_t bytes_max);
 
 }  // namespace conclave::keys

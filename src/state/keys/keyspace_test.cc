@@ -8,8 +8,8 @@
 #include "base/random.h"
 #include "state/keys/read/range.h"
 #include "state/keys/rules.h"
-#include "state/keys/scrub.h"
 #include "state/keys/testing/master.h"
+#include "state/keys/upkeep/scrub.h"
 
 namespace conclave::keys::testing {
 namespace keyspace_test {
@@ -80,11 +80,11 @@ TEST(KeyspaceTest, WhatIsCompactedIsFreedToTheLastByte) {
     master.run(txn(DeleteRequest{"gone", "gonf"}));
   }
   master.run(txn(put("last")));
-  const uint64_t before = master.keyspace.memory_bytes(), history = master.keyspace.history_bytes();
-  const int64_t half = master.keyspace.compaction_for(history / 2);
+  const uint64_t before = master.keyspace.memory_bytes(), history = master.keyspace.sizes(Measure::plain).history;
+  const int64_t half = master.keyspace.compaction_for(history / 2, Measure::plain);
   master.run(CompactRequest{half});
-  EXPECT_LE(master.keyspace.history_bytes(), history / 2);
-  EXPECT_GT(master.keyspace.history_bytes(), history / 2 - 3000);
+  EXPECT_LE(master.keyspace.sizes(Measure::plain).history, history / 2);
+  EXPECT_GT(master.keyspace.sizes(Measure::plain).history, history / 2 - 3000);
   master.run(CompactRequest{master.keyspace.revision()});
   master.keyspace.sweep(1000);
   EXPECT_EQ(master.keyspace.memory_bytes(), before - history + kHistoryEntryBytes);
@@ -143,7 +143,7 @@ TEST(KeyspaceTest, AnImportKeepsRevisionsAndNeedsTheKeyspaceForItself) {
   EXPECT_EQ(shown(master.keyspace, all_keys()), "a=1 b=2");
   EXPECT_EQ(shown(master.keyspace, all_keys(50)), "compacted");
   EXPECT_EQ(master.run(txn(put("a", "3"))).revision, 51);
-  EXPECT_EQ(master.keyspace.find("a")->entry().copy(), (KeyValue{"a", 3, 51, 3, "3", 0}));
+  EXPECT_EQ(master.keyspace.copy_of(*master.keyspace.find("a")), (KeyValue{"a", 3, 51, 3, "3", 0}));
   EXPECT_EQ(master.run(ImportRequest{51, {}}).code, Code::import_not_first);
   EXPECT_EQ(master.run(ImportRequest{99, {}}).code, Code::import_not_first);
 }
@@ -153,10 +153,10 @@ TEST(KeyspaceTest, ARevisionWithoutChangesEndsTheHistoryOrAnImport) {
   master.run(txn(put("a")));
   master.run(txn(DeleteRequest{"a"}));
   master.run(CompactRequest{3});
-  EXPECT_GT(master.keyspace.history_bytes(), 0U);
+  EXPECT_GT(master.keyspace.sizes(Measure::plain).history, 0U);
   EXPECT_EQ(master.run(CompactRequest{4}, Caller()).code, Code::future_revision);
   EXPECT_EQ(master.run(CompactRequest{4}).revision, 4);
-  EXPECT_EQ(master.keyspace.history_bytes(), 0U);
+  EXPECT_EQ(master.keyspace.sizes(Measure::plain).history, 0U);
 
   master.run(ImportRequest{50, {{"a", 3, 40, 2, "1", 0}}});
   EXPECT_EQ(master.run(CompactRequest{51}, Caller()).revision, 51);
@@ -273,13 +273,13 @@ TEST(KeyspaceTest, ALargeDeletionTakesManySlicesAndNoMemory) {
   Master master;
   for (int i = 0; i < 2000; ++i) master.run(txn(put(std::to_string(i))));
   const uint64_t bytes = master.keyspace.memory_bytes(), digest = master.keyspace.digest();
-  const uint64_t room = room_in(master.keyspace, bytes, 0, bytes + 1000);
+  const uint64_t room = room_in(master.keyspace.sizes(Measure::plain), 0, bytes + 1000);
   master.slice = 10 * cost::kUpdate;
   master.between = [&] { EXPECT_EQ(master.keyspace.digest(), digest); };
   EXPECT_EQ(master.run(txn(DeleteRequest{"0", "a"})).revision, 2002);
   EXPECT_GT(master.slices, 50U);
   EXPECT_EQ(master.keyspace.memory_bytes(), bytes);
-  EXPECT_EQ(room_in(master.keyspace, bytes, 0, bytes + 1000), room);
+  EXPECT_EQ(room_in(master.keyspace.sizes(Measure::plain), 0, bytes + 1000), room);
 }
 
 // Thousands of keys, so that stretches of the census split and go, and the overlay purges.
@@ -383,7 +383,7 @@ TEST(KeyspaceTest, ASnapshotIsOfItsBeginningWhateverIsAppliedMeanwhile) {
       const Bytes still = snapshot_of(master.keyspace);
       const uint64_t digest = master.keyspace.digest();
       Bytes bytes;
-      for (Cursor cursor(master.keyspace); cursor.next(1, &bytes);) {
+      for (Cursor cursor(master.keyspace, Measure::plain); cursor.next(1, &bytes);) {
         master.run(draw.request(master.keyspace.revision()));
         master.keyspace.sweep(100);
       }
@@ -401,7 +401,7 @@ TEST(KeyspaceTest, ASnapshotIsOfItsBeginningWhateverIsAppliedMeanwhile) {
 TEST(KeyspaceTest, ASnapshotPassesOverManyVersionsOfOneKeyInSlices) {
   Master master;
   for (int n = 0; n < 1000; ++n) master.run(txn(put("hot")));
-  Cursor cursor(master.keyspace);
+  Cursor cursor(master.keyspace, Measure::plain);
   Bytes head, next;
   cursor.next(1000, &head);
   cursor.next(1000, &next);
@@ -420,10 +420,10 @@ TEST(KeyspaceTest, AFlippedBitOfAnyVersionIsFoundByScrubAndSnapshot) {
       return scrub.damage();
     };
     EXPECT_EQ(damage(), "");
-    *const_cast<char*>(master.keyspace.find("a", {.revision = revision})->value().data()) ^= 1;
+    *const_cast<char*>(master.keyspace.find("a", {.revision = revision})->stored().data()) ^= 1;
     EXPECT_THAT(damage(), ::testing::HasSubstr("revision " + std::to_string(revision)));
     Bytes bytes;
-    Cursor cursor(master.keyspace);
+    Cursor cursor(master.keyspace, Measure::plain);
     while (cursor.next(1000, &bytes)) {
     }
     EXPECT_FALSE(cursor.intact());

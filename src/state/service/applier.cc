@@ -49,7 +49,7 @@ bool Applier::prepare_multi(ServiceState& state, const Transaction& txn, Budget&
                                          .facts = txn.facts.data(),
                                          .applied = {.zxid = txn.zxid, .session = txn.session, .origin = txn.origin},
                                          .digest = state.digest(),
-                                         .memory_bytes = state.memory_bytes()});
+                                         .bytes_beside_keys = state.memory_bytes() - state.keyspace.memory_bytes()});
     state.partial->applied.outcome.ops.reserve(txn.facts.size());
     state.partial->applied.events.reserve(2 * txn.facts.size());
   }
@@ -277,6 +277,7 @@ bool Applier::make_room(ServiceState& state, size_t at_least, Budget& budget) {
 bool Applier::prepare(ServiceState& state, const KeysTxn& fact, Budget& budget) {
   constexpr size_t kSweptVersions = 32;  // also where no replica ticks, as in a restore
   if (!state.keyspace.is_applying() && !make_room(state, kSweptVersions, budget)) return false;
+  if (!state.packer.keep_up(state.keyspace, budget)) return false;
   const auto decoded = keys::decode_fact(fact.encoded);
   CONCLAVE_ASSERT(decoded.has_value());
   state.keys_verdict = state.keyspace.apply(*decoded, budget);

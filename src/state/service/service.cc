@@ -272,6 +272,11 @@ bool Service::sweep_keys(Budget& budget) {
   if (!keyspace.can_sweep()) impl_->state.bytes_before_sweep = 0;
   return impl_->state.garbage.free_some(budget) && !keyspace.can_sweep();
 }
+bool Service::pack_keys(int64_t wall_ms, uint64_t state_bytes_max, const keys::PackingOptions& options,
+                        Budget& budget) {
+  ServiceState& state = impl_->state;
+  return state.packer.pack_some(state.keyspace, {wall_ms, state.memory_bytes(), state_bytes_max, options}, budget);
+}
 
 const Lock* Service::lock(std::string_view path) const {
   return impl_->state.locks.find(path);
@@ -412,6 +417,15 @@ uint64_t Service::approximate_data_bytes() const {
 uint64_t Service::memory_bytes() const {
   return impl_->state.memory_bytes();
 }
+keys::Measure Service::measure() const {
+  return impl_->state.measure();
+}
+uint64_t Service::counted_bytes() const {
+  return impl_->state.counted_bytes();
+}
+keys::Sizes Service::counted_sizes() const {
+  return impl_->state.counted_sizes();
+}
 
 void Service::limit_subtrees(std::vector<SubtreeLimit> limits) {
   std::vector<keys::Quotas::Definition> quotas;
@@ -432,6 +446,7 @@ uint64_t Service::subtree_bytes(std::string_view name) const {
 }
 
 uint8_t Service::snapshot_version() const {
+  if (data_format() == DataFormat::v4) return 5;
   if (data_format() == DataFormat::v3) return 4;
   if (data_format() == DataFormat::v2 || !keyspace().checkpoints().empty()) return 3;
   return keyspace().is_open() ? 2 : 1;

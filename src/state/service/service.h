@@ -31,6 +31,8 @@
 #include "base/result.h"
 #include "base/work/budget.h"
 #include "base/work/discarded.h"
+#include "state/keys/packing/options.h"
+#include "state/keys/sizes.h"
 #include "state/lock/lock_table.h"
 #include "state/service/frozen/frozen_node.h"
 #include "state/txn/outcome.h"
@@ -236,6 +238,9 @@ class Service {
   // Frees some of the versions that compactions have dropped, as each apply does. Call it regularly. Returns false if
   // the budget was not enough.
   bool sweep_keys(Budget& budget);
+  // Compresses values that have become cold. Call it regularly, but not while a snapshot is being loaded. Returns false
+  // if the budget was not enough.
+  bool pack_keys(int64_t wall_ms, uint64_t state_bytes_max, const keys::PackingOptions& options, Budget& budget);
 
   // --- figures
   uint64_t node_count() const;
@@ -243,6 +248,12 @@ class Service {
   uint64_t approximate_data_bytes() const;
   // What nodes, lists of rights, sessions, locks and the keyspace take in this process, about.
   uint64_t memory_bytes() const;
+  // How limits and snapshots treat compressed values, which depends on the data format.
+  keys::Measure measure() const;
+  // The size of the state by that measure, which the memory and disk limits apply to.
+  uint64_t counted_bytes() const;
+  // The same, with the sizes of the etcd history.
+  keys::Sizes counted_sizes() const;
   // What it takes besides for snapshots: the old forms that the present one has yet to emit, and the changes for the
   // next.
   uint64_t snapshot_memory_bytes() const;

@@ -11,6 +11,7 @@
 #include "state/service/snapshot_cursor.h"
 #include "state/tree/node_digest.h"
 #include "state/tree/path.h"
+#include "state/txn/cell_record.h"
 
 namespace conclave::state {
 namespace {
@@ -26,9 +27,24 @@ uint64_t listed_bytes_of(const Node& node, std::string_view path) {
 }  // namespace
 
 uint64_t ServiceState::memory_bytes() const {
-  if (partial != nullptr) return partial->memory_bytes;  // The master still counts the multi as proposed growth.
+  // The master still counts a multi that is applied in part as proposed growth.
+  if (partial != nullptr) return partial->bytes_beside_keys + keyspace.memory_bytes();
   return tree.memory_bytes() + listed_bytes + acls.memory_bytes() + locks.memory_bytes() + calls.memory_bytes() +
          sessions.size() * kSessionBytes + keyspace.memory_bytes();
+}
+
+keys::Measure ServiceState::measure() const {
+  return data_format_of(cell_record) >= DataFormat::v4 ? keys::Measure::packed : keys::Measure::plain;
+}
+
+keys::Sizes ServiceState::counted_sizes() const {
+  keys::Sizes sizes = keyspace.sizes(measure());
+  sizes.total += memory_bytes() - keyspace.memory_bytes();
+  return sizes;
+}
+
+uint64_t ServiceState::counted_bytes() const {
+  return memory_bytes() + (measure() == keys::Measure::packed ? 0 : keyspace.plain_bytes() - keyspace.memory_bytes());
 }
 
 uint64_t state_digest(uint64_t of_nodes, uint64_t of_sessions, BytesView secret, BytesView cell_record, Zxid last_zxid,
@@ -97,6 +113,7 @@ void ServiceState::clear(Discarded& discarded) {
   digest_sum = 0;
   listed_bytes = 0;
   scrub = {};
+  packer = {};
   keys_scrub = {};
   damage.clear();
 }

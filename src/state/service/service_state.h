@@ -17,7 +17,8 @@
 #include "absl/container/btree_set.h"
 #include "state/keys/keyspace.h"
 #include "state/keys/quotas/quotas.h"
-#include "state/keys/scrub.h"
+#include "state/keys/upkeep/packer.h"
+#include "state/keys/upkeep/scrub.h"
 #include "state/lock/lock_table.h"
 #include "state/service/acl/acl_rules.h"
 #include "state/service/acl/acl_table.h"
@@ -52,7 +53,7 @@ struct PartialMulti {
   const FactBody* facts;
   Applied applied;  // with an outcome for each fact that is done
   uint64_t digest;
-  uint64_t memory_bytes;
+  uint64_t bytes_beside_keys;
   struct Ephemerals {
     size_t created = 0;
     absl::btree_set<std::string_view> deleted;
@@ -93,6 +94,7 @@ struct ServiceState final : AclFiles {
   uint64_t bytes_before_sweep = 0;  // memory_bytes() when compacted keys were first left to free; 0: none are
   std::vector<TablesWalk*> walks;
   ScrubPass scrub;
+  keys::Packer packer;
   keys::Scrub keys_scrub;                     // behind the nodes of a pass
   std::unique_ptr<TablesWalk> tables_scrub;   // behind the keys
   std::optional<keys::Verdict> keys_verdict;  // of the transaction that Service::prepare() has completed
@@ -102,6 +104,9 @@ struct ServiceState final : AclFiles {
 
   uint64_t digest() const;
   uint64_t memory_bytes() const;
+  keys::Measure measure() const;
+  uint64_t counted_bytes() const;
+  keys::Sizes counted_sizes() const;
 
   // The digest of a node, for which all of its data is read.
   uint64_t reread(const Node& node, std::string_view path);

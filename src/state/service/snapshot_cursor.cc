@@ -44,7 +44,7 @@ CopyOnUpdateCursor::CopyOnUpdateCursor(ServiceState* state, SnapshotScope scope)
     put_record(Record::changes, since, &pending_);
     pending_.append(changes.erased());
   }
-  if (state->keyspace.is_open()) keys_.emplace(state->keyspace, xxh3_64(secret_));
+  if (state->keyspace.is_open()) keys_.emplace(state->keyspace, state->measure(), xxh3_64(secret_));
   state->cursor = this;
 }
 

@@ -106,7 +106,7 @@ Result<std::optional<SnapshotMeta>> decode_snapshot_header(BytesView bytes) {
   const char* p = bytes.data();
   if (get<uint64_t>(p) != kHeaderMagic) return std::nullopt;
   if (get<uint64_t>(p + 120) != xxh3_64(bytes.substr(0, kSnapshotHeaderSize - 8))) return std::nullopt;
-  constexpr auto kNewest = static_cast<uint32_t>(SnapshotVersion::data_format_3);
+  constexpr auto kNewest = static_cast<uint32_t>(SnapshotVersion::data_format_4);
   if (const auto version = get<uint32_t>(p + 8); version == 0 || version > kNewest) {
     return fail(
         ErrorKind::unsupported,

@@ -33,7 +33,13 @@ struct SnapshotMeta {
 
 // Of the file's format. Earlier releases take chunks that they cannot read for damage, and put the file aside; a
 // version that they do not know stops them before they change anything.
-enum class SnapshotVersion : uint8_t { plain = 1, with_keyspace = 2, data_format_2 = 3, data_format_3 = 4 };
+enum class SnapshotVersion : uint8_t {
+  plain = 1,
+  with_keyspace = 2,
+  data_format_2 = 3,
+  data_format_3 = 4,
+  data_format_4 = 5,
+};
 
 struct SnapshotFile {
   SnapshotMeta meta;

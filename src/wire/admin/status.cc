@@ -91,6 +91,8 @@ void fields(Is<TreeUse> auto& of, auto& field) {
   field("history_bytes", of.history_bytes);
   field("overwritten_bytes", of.overwritten_bytes);
   field("has_refused", of.has_refused);
+  field("keyspace_bytes", of.keyspace_bytes);
+  field("keyspace_uncompressed_bytes", of.keyspace_plain_bytes);
 }
 
 void fields(Is<Upkeep> auto& of, auto& field) {

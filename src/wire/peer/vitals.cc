@@ -20,7 +20,8 @@ static void put(Encoder& out, const Vitals& vitals) {
   out.fixed(vitals.state_bytes_max);
   out.varint(vitals.hears.size());
   for (const ReplicaId id : vitals.hears) out.u8(id.value);
-  if (vitals.refuses_clients) out.boolean(true);
+  if (vitals.refuses_clients || vitals.keyspace_bytes != 0) out.boolean(vitals.refuses_clients);
+  if (vitals.keyspace_bytes != 0) out.fixed(vitals.keyspace_bytes);
 }
 static void get(Decoder& in, Vitals& vitals) {
   vitals.ailment = admin::Ailment{std::min(in.u8(), std::to_underlying(admin::Ailment::other))};
@@ -34,8 +35,12 @@ static void get(Decoder& in, Vitals& vitals) {
   const size_t count = in.count();
   if (count > UINT8_MAX) return in.fault();
   for (size_t i = 0; i < count; ++i) vitals.hears.emplace_back(in.u8());
-  vitals.refuses_clients = !in.done();
-  if (vitals.refuses_clients && in.u8() != 1) in.fault();
+  if (in.done()) return;
+  const uint8_t flag = in.u8();
+  vitals.refuses_clients = flag == 1;
+  if (vitals.refuses_clients && in.done()) return;
+  vitals.keyspace_bytes = in.fixed<uint64_t>();
+  if (flag > 1 || vitals.keyspace_bytes == 0) in.fault();
 }
 
 Bytes encode(const Vitals& message) {

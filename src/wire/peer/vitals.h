@@ -24,6 +24,7 @@ struct Vitals {
   uint64_t state_bytes_max = UINT64_MAX;  // the largest state that its disk can hold; 0: its disk is full
   std::vector<ReplicaId> hears = {};      // the members whose messages reach the sender
   bool refuses_clients = false;           // It takes no new ones now. Only peers with env::kHearsRefusals read this.
+  uint64_t keyspace_bytes = 0;  // in its memory, or 0 if it does not say. Only peers with env::kReadsFormat4 read this.
   friend bool operator==(const Vitals&, const Vitals&) = default;
 };
 

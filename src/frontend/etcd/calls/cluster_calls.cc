@@ -30,14 +30,13 @@ uint64_t alarm_margin(uint64_t state_bytes_max) {
 
 bool ClusterCalls::is_full() const {
   const Context& context = cell_.context();
-  const uint64_t room =
-      keys::room_in(cell_.keyspace(), context.replica.state().memory_bytes(), 0, context.state_bytes_max());
+  const uint64_t room = keys::room_in(context.replica.state().counted_sizes(), 0, context.state_bytes_max());
   return room < alarm_margin(context.state_bytes_max());
 }
 
 uint64_t ClusterCalls::database_bytes() const {
   constexpr uint64_t kEmptyBytes = 4096;  // clients divide by the size
-  return cell_.keyspace().memory_bytes() + kEmptyBytes;
+  return cell_.keyspace().sizes(cell_.context().replica.state().measure()).total + kEmptyBytes;
 }
 
 // The keyspace shares its limit with the tree, so the quota shrinks as the tree grows.
@@ -46,7 +45,7 @@ std::optional<uint64_t> ClusterCalls::quota_bytes() const {
   if (limit >= INT64_MAX) return std::nullopt;
   if (is_full()) return database_bytes();
   return database_bytes() + limit -
-         std::min<uint64_t>(limit, cell_.context().replica.state().memory_bytes() + alarm_margin(limit));
+         std::min<uint64_t>(limit, cell_.context().replica.state().counted_bytes() + alarm_margin(limit));
 }
 
 void ClusterCalls::status(const CallPtr& call) const {

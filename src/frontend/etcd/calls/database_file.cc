@@ -87,16 +87,17 @@ bool DatabaseFile::write(Budget& budget) {
     end_bucket("authUsers", Stage::keys);
   }
   if (pass_.stage == Stage::keys) {
-    if (!keys_.read(budget, [&](const keys::Entry& entry) { add_version(entry, budget); })) return false;
+    if (!keys_.read(keys::Need::value, budget, [&](const keys::Entry& entry) { add_version(entry, budget); }))
+      return false;
     pass_.stage = Stage::changes;
     pass_.next = first_change_;
   }
   if (pass_.stage == Stage::changes) {
-    for (; pass_.next < end_of_changes_; ++pass_.next, budget.spend(cost::kStep)) {
+    for (Bytes buffer; pass_.next < end_of_changes_; ++pass_.next, budget.spend(cost::kStep)) {
       if (budget.is_spent()) return false;
       const keys::Version& change = keyspace_.change(pass_.next);
       const bool is_gone = change.is_deletion() && change.key->at({.revision = revision_}) == nullptr;
-      if (is_gone || change.mod_revision > revision_) add_version(change.entry(), budget);
+      if (is_gone || change.mod_revision > revision_) add_version(keyspace_.entry_of(change, &buffer, budget), budget);
     }
     end_bucket("key", Stage::leases);
   }

@@ -9,7 +9,7 @@
 #include <string>
 #include <utility>
 
-#include "state/keys/lease_walk.h"
+#include "state/keys/read/lease_walk.h"
 #include "state/keys/read/range.h"
 #include "wire/bolt/writer.h"
 

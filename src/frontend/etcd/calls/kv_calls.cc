@@ -104,10 +104,13 @@ void KvCalls::read_key(const CallPtr& call, keys::RangeRequest&& request, size_t
   if (!is_permitted || size > kResponseBytesMax || !call->is_open())
     return read(call, alone(std::move(request)), bytes);
 
-  cell_.context().executor.jobs().within_turn(
-      [size](Budget& budget) { return budget.spend(cost::kItem + size * cost::kByte), true; });
   api::KeyResponse response{.header = cell_.header()};
-  if (version != nullptr) response = {response.header, version->entry(), 1};
+  Bytes buffer;
+  cell_.context().executor.jobs().within_turn([&](Budget& budget) {
+    if (version != nullptr) response = {response.header, keyspace.entry_of(*version, &buffer, budget), 1};
+    budget.spend(cost::kItem + size * cost::kByte);
+    return true;
+  });
   Bytes message;
   message.reserve(size);
   api::write_protobuf(response, &message);
@@ -216,7 +219,8 @@ void KvCalls::reply(const CallPtr& call, keys::Response&& response, keys::TxnReq
     answer.scratch_bytes += selection->scratch_bytes();
     answer.message->fill(std::visit([](const void* field) { return field; }, selection->field()),
                          [&selection = *selection](Budget& budget, LongMessage& message) {
-                           return selection.read(budget, [&](const keys::Entry& entry) { message.add(entry, budget); });
+                           return selection.read(message.need(), budget,
+                                                 [&](const keys::Entry& entry) { message.add(entry, budget); });
                          });
   }
   long_answers_.send(call, std::move(answer));
@@ -234,7 +238,7 @@ void KvCalls::stream_range(const CallPtr& call, keys::Response&& response, keys:
   keys::Selection& selection = *own.selections.front();
   const auto send_next = [call, &last, &selection](Budget& budget) {
     api::RangeStreamResponse chunk;
-    const bool is_last = selection.read(budget, [&](const keys::Entry& entry) {
+    const bool is_last = selection.read(keys::Need::value, budget, [&](const keys::Entry& entry) {
       chunk.range_response.kvs.push_back(entry.copy());
       budget.spend(cost::kItem + 2 * (entry.key.size() + entry.value.size()) * cost::kByte);
     });

@@ -6,7 +6,7 @@
 #include <optional>
 #include <utility>
 
-#include "state/keys/lease_walk.h"
+#include "state/keys/read/lease_walk.h"
 
 namespace conclave::frontend::etcd {
 namespace {

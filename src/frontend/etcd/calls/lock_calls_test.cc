@@ -123,7 +123,8 @@ TEST_F(EtcdLockTest, ACandidateMayBringAndReplaceAValueAsLargeAsAnyOther) {
   for (const char letter : {'x', 'y'}) {
     const Bytes value(1'400'000, letter);
     EXPECT_EQ(client.status(campaign(10, value.c_str())), "");
-    EXPECT_TRUE(world.replica.state().keyspace().find("e/a")->entry().value == value);
+    const keys::Keyspace& keyspace = world.replica.state().keyspace();
+    EXPECT_TRUE(keyspace.copy_of(*keyspace.find("e/a")).value == value);
   }
 }
 

@@ -10,6 +10,7 @@
 
 #include "env/jobs.h"
 #include "frontend/etcd/core/call.h"
+#include "state/keys/keyspace.h"
 #include "wire/etcd/long_fields.h"
 
 namespace conclave::frontend::etcd {
@@ -40,6 +41,9 @@ class LongMessage {
     budget.spend(cost::kItem + (is_measuring_ ? 0 : bytes * cost::kByte));
     if (is_measuring_) part_.clear();
   }
+
+  // What add() reads of the values in the current pass.
+  keys::Need need() const { return is_measuring_ ? keys::Need::size : keys::Need::value; }
 
   // Errors: answer_too_large, before anything is sent. REQUIRES: the call is open.
   std::expected<env::Progress, keys::Code> step(Budget& budget);

@@ -119,10 +119,10 @@ bool CatchUp::find_end_of_fragment(Budget& budget) {
 }
 
 bool CatchUp::read(Budget& budget, LongMessage& message) {
-  for (; position_ < end_of_message_; advance(budget)) {
+  for (EventReader events(keyspace_, message.need()); position_ < end_of_message_; advance(budget)) {
     if (budget.is_spent()) return false;
     const keys::Version& change = keyspace_.change(position_);
-    if (wants(change)) message.add(watch_->event_of(change, compacted_), budget);
+    if (wants(change)) message.add(events.read(change, watch_->previous_of(change, compacted_), budget), budget);
   }
   position_ = begin_;
   return true;

@@ -15,11 +15,15 @@ Bytes EventEncoder::encode(const Cell& cell, const Watch& watch, std::span<const
   if (!std::ranges::equal(last.changes, changes)) {
     last.changes.assign(changes.begin(), changes.end());
     last.events.clear();
+    EventReader events(cell.keyspace(), keys::Need::value);
+    Budget work(0);
     for (const uint64_t position : changes) {
-      const api::EventView event = watch.event_of(cell.keyspace().change(position), 0);
+      const keys::Version& change = cell.keyspace().change(position);
+      const api::EventView event = events.read(change, watch.previous_of(change, 0), work);
       is_json ? api::write_json_item(event, last.events.empty(), /*measures=*/false, &last.events)
               : api::write_protobuf_item(event, gap.number, /*measures=*/false, &last.events);
     }
+    if (work.left() < 0) cell.context().executor.jobs().charge(static_cast<size_t>(-work.left()));
   }
   message.insert(gap.offset, last.events);
   return message;

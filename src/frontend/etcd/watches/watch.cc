@@ -31,10 +31,15 @@ size_t Watch::bytes_of(const keys::Version& change) const {
   return size(change) + (before == nullptr ? 0 : size(*before));
 }
 
-api::EventView Watch::event_of(const keys::Version& change, int64_t compacted) const {
-  const keys::Version* const before = asked.prev_kv && change.mod_revision > compacted ? replaced_by(change) : nullptr;
-  return {change.is_deletion() ? api::EventType::deletion : api::EventType::put, change.entry(),
-          before == nullptr ? std::nullopt : std::optional(before->entry())};
+const keys::Version* Watch::previous_of(const keys::Version& change, int64_t compacted) const {
+  return asked.prev_kv && change.mod_revision > compacted ? replaced_by(change) : nullptr;
+}
+
+api::EventView EventReader::read(const keys::Version& change, const keys::Version* previous, Budget& budget) {
+  api::EventView event{change.is_deletion() ? api::EventType::deletion : api::EventType::put,
+                       keyspace_.entry_of(change, &value_, budget, need_), std::nullopt};
+  if (previous != nullptr) event.prev_kv = keyspace_.entry_of(*previous, &previous_value_, budget, need_);
+  return event;
 }
 
 }  // namespace conclave::frontend::etcd

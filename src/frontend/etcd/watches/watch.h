@@ -45,8 +45,9 @@ struct Watch : SpanIndex::Node, std::enable_shared_from_this<Watch> {
     return rate == 0 ? kWatchMessageBytes : std::min<uint64_t>(kWatchMessageBytes, rate / 4);
   }
 
-  // What a change at or before `compacted` has replaced is left out.
-  api::EventView event_of(const keys::Version& change, int64_t compacted) const;
+  // The version that the event of a change has as its previous one, if any. That of a change at or before `compacted`
+  // is left out.
+  const keys::Version* previous_of(const keys::Version& change, int64_t compacted) const;
   // What a change adds to a message, about.
   size_t bytes_of(const keys::Version& change) const;
 
@@ -62,6 +63,20 @@ struct Watch : SpanIndex::Node, std::enable_shared_from_this<Watch> {
   std::vector<uint64_t> due;       // positions in the history, while they are distributed
   std::unique_ptr<Missed> missed;  // null: no search covers `next`
   tenants::Tenant* tenant = nullptr;
+};
+
+// Makes events, each of which is valid until the next one.
+class EventReader {
+ public:
+  EventReader(const keys::Keyspace& keyspace, keys::Need need) : keyspace_(keyspace), need_(need) {}
+
+  // `previous` may be null.
+  api::EventView read(const keys::Version& change, const keys::Version* previous, Budget& budget);
+
+ private:
+  const keys::Keyspace& keyspace_;
+  const keys::Need need_;
+  Bytes value_, previous_value_;
 };
 
 }  // namespace conclave::frontend::etcd

@@ -8,6 +8,7 @@
 #include "services/etcd/core/json_fields.h"
 #include "state/keys/snapshot/loader.h"
 #include "state/keys/snapshot/record.h"
+#include "state/keys/upkeep/packer.h"
 #include "wire/bolt/layout.h"
 #include "wire/etcd/codec.h"
 #include "wire/etcd/stored.h"
@@ -175,7 +176,8 @@ Result<> load_keyspace(const bolt::Reader& file, const Database& database, uint6
     out.u8(std::to_underlying(keys::Record::change));
     put_entry(out, *entry);
     if (entry->mod_revision != revision || !loader.feed(records)) return bad_record("key");
-    if (keyspace.memory_bytes() <= bytes_max) return {};
+    // Clients wait for this, so it compresses only as much as it must. The replica does the rest.
+    if (keys::Packer::pack_to_fit(keyspace, bytes_max)) return {};
     return fail(ErrorKind::limit, fmt::format("the keys and their history need more than the limit of {} MiB of memory",
                                               bytes_max >> 20));
   });

@@ -36,7 +36,7 @@ void complete_first_state(const Plan& plan, const std::function<std::string(cons
   }
   state::Transaction start;
   start.zxid = Zxid(new_cell(plan).at.ballot.epoch(), 1);
-  start.facts.emplace_back(state::EpochStartTxn{.secret = {}, .record = state::first_record(DataFormat::v3)});
+  start.facts.emplace_back(state::EpochStartTxn{.secret = {}, .record = state::first_record(DataFormat::v4)});
   const bool was_skipped = service.apply(start).skipped;
   CONCLAVE_ASSERT(!was_skipped);
 }

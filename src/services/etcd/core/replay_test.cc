@@ -101,7 +101,7 @@ std::optional<ErrorKind> error_of(const Buckets& buckets, const Log& log, uint64
 std::vector<keys::KeyValue> current_keys(const keys::Keyspace& keyspace) {
   std::vector<keys::KeyValue> all;
   keyspace.for_each(keys::kEverything, {}, [&](const keys::Version& version) {
-    all.push_back(version.entry().copy());
+    all.push_back(keyspace.copy_of(version));
     return true;
   });
   return all;

@@ -60,7 +60,7 @@ check::etcd::Held held_in(const state::Service& service) {
   const keys::Keyspace& keyspace = service.keyspace();
   check::etcd::Held held{.zxid = service.last_zxid(), .revision = keyspace.revision(), .mark = keyspace.compacted()};
   keyspace.for_each(keys::kEverything, {}, [&](const keys::Version& version) {
-    held.kvs.push_back(version.entry().copy());
+    held.kvs.push_back(keyspace.copy_of(version));
     return true;
   });
   for (const auto& [id, lease] : keyspace.leases()) {

@@ -4,6 +4,9 @@
 #include <fmt/format.h>
 #include <tuple>
 
+#include "base/checksum.h"
+#include "state/keys/testing/documents.h"
+
 namespace conclave::sim::etcd {
 
 // In three groups, each with a prefix.
@@ -43,6 +46,10 @@ keys::PutRequest Requests::put(const std::vector<int64_t>& leases) {
   put.ignore_lease = one_in(12);
   if (!put.ignore_value) put.value = fmt::format("{}.", unique_number());
   if (!put.ignore_value && one_in(3)) put.value.append(static_cast<size_t>(below(plan_.data_bytes_max + 1)), 'x');
+  if (!put.ignore_value && plan_.documents_cold_after > Duration{0} && !one_in(8)) {
+    const uint64_t name = xxh3_64(put.key), edition = static_cast<uint64_t>(unique_number());
+    put.value = keys::testing::document(/*kind=*/name % 2, name, edition, 400 + 200 * (name % 3));
+  }
   if (!put.ignore_lease && !leases.empty() && one_in(2)) put.lease = leases[random_.below(leases.size())];
   return put;
 }

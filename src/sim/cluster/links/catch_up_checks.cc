@@ -22,7 +22,7 @@ void CatchUpChecks::observe() {
     if (!back) {
       const uint64_t missed = written(*master, id) - absence->second.written;
       back = {.at = now,
-              .needed = std::min<uint64_t>(missed, cell_.at(*master).state().memory_bytes()),
+              .needed = std::min<uint64_t>(missed, cell_.at(*master).state().counted_bytes()),
               .written = written(*master, id),
               .sent = cell_.world().bytes_sent(master->value, id.value)};
     }

@@ -52,6 +52,7 @@ Plan with_key_clients(Plan plan, bool is_bulk) {
   plan.lease_checkpoints = Duration::millis(one_of({0, 1, 1000}));
   plan.key_users = random.chance(1, 3);
   plan.key_import = random.chance(1, 3);
+  plan.documents_cold_after = Duration::millis(one_of({0, 0, 10, 300, 3000}));
   if (plan.key_users) plan.key_clients = std::max<int64_t>(plan.key_clients, 2);
   return plan;
 }

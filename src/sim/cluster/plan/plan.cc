@@ -96,6 +96,7 @@ constexpr std::array kSettings = {
     Setting{"lease-checkpoints", &Plan::lease_checkpoints, 0, 3600 * kSecond},
     Setting{"key-users", &Plan::key_users},
     Setting{"key-import", &Plan::key_import},
+    Setting{"documents-cold-after", &Plan::documents_cold_after, 0, 3600 * kSecond},
     Setting{"bulk-keys", &Plan::bulk_keys, 0, 1'000'000},
     Setting{"work-factor", &Plan::work_factor, 0, 500},
     Setting{"buffer-bytes", &Plan::buffer_bytes, 0, 1 << 30},

@@ -103,6 +103,8 @@ struct Plan {
   Duration lease_checkpoints{0};  // their interval; 0: there are none
   bool key_users = false;         // clients log in, while one of them changes users and permissions
   bool key_import = false;        // the first client begins with an import
+  // Most values are documents that compress, and become cold after this time. 0: they are short.
+  Duration documents_cold_after{0};
 
   // Large states (checks/bounds.h).
   int64_t bulk_keys = 0;     // further keys, which clients put by the dozen

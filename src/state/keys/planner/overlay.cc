@@ -24,11 +24,10 @@ bool Overlay::is_purged(const Version& applied) const {
          (purged_leases_.contains(applied.lease()) || purged_spans_.covers({applied.key->name(), {}}));
 }
 
-Entry Overlay::entry_of(const Keys::value_type& pending) const {
-  Entry entry = Entry::of(pending.second.kv);
-  entry.key = pending.first;
-  if (pending.second.has_applied_value) entry.value = keyspace_.find(entry.key)->value();
-  return entry;
+Seen Overlay::seen_of(const Keys::value_type& pending) const {
+  Seen seen{Entry::of(pending.second.kv), pending.second.has_applied_value ? keyspace_.find(pending.first) : nullptr};
+  seen.entry.key = pending.first;
+  return seen;
 }
 
 // The first slice tests all pending keys, so it does not matter which of them are applied before the next one.
@@ -36,17 +35,17 @@ std::optional<bool> Overlay::any_of(Span span, Searches::Progress at, Test test)
   if (span.is_one_key()) {
     ++*at.looked_at;
     at.budget.spend(3 * cost::kStep + span.key.size() / 8);
-    const std::optional<Entry> entry = find(span.key);
-    return entry && test(*entry);
+    const std::optional<Seen> seen = find(span.key);
+    return seen && test(*seen);
   }
   auto pending = at.next_key->empty() ? keys_.lower_bound(span.key) : keys_.end();
   for (; pending != keys_.end() && !span.ends_before(pending->first); ++pending, at.budget.spend(cost::kStep)) {
     ++*at.looked_at;
-    if (pending->second.kv.version != 0 && test(entry_of(*pending))) return true;
+    if (pending->second.kv.version != 0 && test(seen_of(*pending))) return true;
   }
   return keyspace_.any_of(span, {}, at.next_key, at.budget, at.looked_at, [&](const Version& version) {
     if (!keys_.empty()) at.budget.spend(cost::kStep);
-    return !is_overridden(version) && test(version.entry());
+    return !is_overridden(version) && test(Seen::of(version));
   });
 }
 
@@ -59,10 +58,10 @@ const Overlay::Found& Overlay::search(BytesView key) const {
   return found_;
 }
 
-std::optional<Entry> Overlay::find(BytesView key) const {
+std::optional<Seen> Overlay::find(BytesView key) const {
   const Found& found = search(key);
-  if (found.is_pending && found.pending->second.kv.version != 0) return entry_of(*found.pending);
-  if (found.applied != nullptr && !is_purged(*found.applied)) return found.applied->entry();
+  if (found.is_pending && found.pending->second.kv.version != 0) return seen_of(*found.pending);
+  if (found.applied != nullptr && !is_purged(*found.applied)) return Seen::of(*found.applied);
   return std::nullopt;
 }
 

@@ -21,11 +21,12 @@ class Overlay final : public View {
   explicit Overlay(const Keyspace& keyspace)
       : keyspace_(keyspace), revision_(keyspace.revision()), compacted_(keyspace.compacted()) {}
 
+  const Keyspace& keyspace() const override { return keyspace_; }
   int64_t revision() const override { return revision_; }
   int64_t compacted() const override { return compacted_; }
   std::optional<bool> any_of(Span span, Searches::Progress at, Test test) const override;
   // Valid until the next change. REQUIRES: the keyspace has not changed since begin().
-  std::optional<Entry> find(BytesView key) const;
+  std::optional<Seen> find(BytesView key) const;
   // 0: there is no such lease.
   int64_t ttl_seconds(int64_t lease) const;
   bool has_pending_lease(int64_t lease) const { return leases_.contains(lease); }
@@ -83,7 +84,7 @@ class Overlay final : public View {
 
   // A request compares, reads and writes the same key, so the last search is remembered until anything changes.
   const Found& search(BytesView key) const;
-  Entry entry_of(const Keys::value_type& pending) const;
+  Seen seen_of(const Keys::value_type& pending) const;
   void add_purge(Purge purge);
   bool is_purged(const Version& applied) const;
   bool is_overridden(const Version& applied) const { return is_purged(applied) || keys_.contains(applied.key->name()); }

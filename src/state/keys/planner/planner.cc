@@ -110,7 +110,7 @@ std::expected<bool, Code> Planner::try_out(const Course& course) {
         size_t ignored = 0;
         at.budget.spend(span_of(*deletion).is_one_key() ? 0 : 20 * cost::kUpdate);
         return overlay_.any_of(span_of(*deletion), {at.next_key, at.budget, &ignored},
-                               [](const Entry&) { return true; });
+                               [](const Seen&) { return true; });
       });
       if (!has_keys) return std::unexpected(has_keys.error());
       deletes = deletes || *has_keys;
@@ -125,7 +125,7 @@ std::expected<bool, Code> Planner::try_out(const Course& course) {
     if (put->ignore_value || put->ignore_lease) {
       const auto before = overlay_.find(put->key);
       if (!before) return std::unexpected(Code::key_not_found);
-      if (put->ignore_value) value_size = before->value.size();
+      if (put->ignore_value) value_size = before->value_size();
     }
     bytes_ += bytes_of_put(put->key.size(), value_size);
   }
@@ -138,7 +138,7 @@ void Planner::note_growth(BytesView key, size_t value_size, QuotaLedger::Growth*
   if (account == nullptr || account->bytes_max == 0) return;
   const auto before = overlay_.find(key);
   const auto bytes_with = [&](size_t size) { return static_cast<int64_t>(Quotas::kKeyBytes + key.size() + size); };
-  (*growth)[account] += bytes_with(value_size) - (before ? bytes_with(before->value.size()) : 0);
+  (*growth)[account] += bytes_with(value_size) - (before ? bytes_with(before->value_size()) : 0);
 }
 
 bool Planner::charge(const QuotaLedger::Growth& growth) {
@@ -148,7 +148,7 @@ bool Planner::charge(const QuotaLedger::Growth& growth) {
 }
 
 PutFact Planner::carry_out(const PutRequest& put) {
-  const Entry before = overlay_.find(put.key).value_or(Entry{.create_revision = overlay_.revision()});
+  const Entry before = overlay_.find(put.key).value_or(Seen{{.create_revision = overlay_.revision()}}).entry;
   const PutFact fact{.key = put.key,
                      .value = put.value,
                      .keeps_value = put.ignore_value,
@@ -287,7 +287,7 @@ Planner::Planned Planner::plan(const ImportRequest& import) {
   if (!is_root()) return refuse(Code::permission_denied);
   const bool goes_on = import.revision == overlay_.revision() && overlay_.compacted() > import.revision;
   const auto has_keys = searches_->run([&](Searches::Progress at) {
-    return goes_on ? false : overlay_.any_of(kEverything, at, [](const Entry&) { return true; });
+    return goes_on ? false : overlay_.any_of(kEverything, at, [](const Seen&) { return true; });
   });
   if (!has_keys) return refuse(has_keys.error());
   if (!goes_on && (*has_keys || import.revision <= overlay_.revision())) return refuse(Code::import_not_first);

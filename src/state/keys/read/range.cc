@@ -20,7 +20,8 @@ bool passes_filters(const Version& version, const RangeRequest& range) {
          within(version.put().create_revision, range.min_create_revision, range.max_create_revision);
 }
 
-std::strong_ordering order_by(SortTarget target, const Version& a, const Version& b) {
+std::strong_ordering order_by(SortTarget target, const Version& a, const Version& b, const Keyspace& keyspace,
+                              Budget& work) {
   switch (target) {
     case SortTarget::key:
       return a.key->name() <=> b.key->name();
@@ -30,8 +31,10 @@ std::strong_ordering order_by(SortTarget target, const Version& a, const Version
       return a.put().create_revision <=> b.put().create_revision;
     case SortTarget::mod:
       return a.mod_revision <=> b.mod_revision;
-    case SortTarget::value:
-      return a.value() <=> b.value();
+    case SortTarget::value: {
+      Bytes of_a, of_b;
+      return keyspace.entry_of(a, &of_a, work).value <=> keyspace.entry_of(b, &of_b, work).value;
+    }
   }
   std::unreachable();
 }
@@ -39,7 +42,7 @@ std::strong_ordering order_by(SortTarget target, const Version& a, const Version
 }  // namespace
 
 bool Range::Order::operator()(const Version* a, const Version* b) const {
-  const std::strong_ordering order = order_by(request->sort_target, *a, *b);
+  const std::strong_ordering order = order_by(request->sort_target, *a, *b, *keyspace, *work);
   if (std::is_eq(order)) return a->key->name() < b->key->name();
   return std::is_lt(order) != (request->sort_order == SortOrder::descend);
 }
@@ -53,7 +56,7 @@ Range::Range(const Keyspace& keyspace, const RangeRequest& request, Moment momen
       scan_(keyspace, span_of(request), moment) {
   const bool sorts = request.sort_target != SortTarget::key || request.sort_order == SortOrder::descend;
   if (!sorts || request.count_only || span_of(request).is_one_key()) return;
-  sorted_ = std::make_unique<Sorted>(Sorted{decltype(Sorted::versions)(Order{&request}), {}});
+  sorted_ = std::make_unique<Sorted>(keyspace, request);
 }
 
 size_t Range::scratch_bytes() const {
@@ -74,6 +77,7 @@ bool Range::prepare(Budget& budget, size_t* looked_at, Versions* selected) {
     ++matches_;
     if (sorted_ != nullptr) {
       sort_in(version, budget, looked_at);
+      budget.spend(static_cast<size_t>(-std::exchange(sorted_->work, Budget(0)).left()));
     } else if (selected != nullptr && matches_ <= limit_) {
       selected->push_back(&version);
     }
@@ -137,13 +141,12 @@ void Range::mark_next_page() {
   keyspace_.page_marks_.add(moment_.revision, {next_->name(), request_.range_end}, response_->count - passed_);
 }
 
-bool Range::read(Budget& budget, Visit visit) {
+bool Range::read(Need need, Budget& budget, Visit visit) {
+  Bytes buffer;
   const size_t selected = std::min(matches_, limit_);
   const auto take = [&](const Version& version) {
     if (!passes_filters(version, request_)) return true;
-    Entry entry = version.entry();
-    if (request_.keys_only) entry.value = {};
-    visit(entry);
+    visit(request_.keys_only ? version.fields() : keyspace_.entry_of(version, &buffer, budget, need));
     return ++read_ < selected;
   };
   if (sorted_ != nullptr) {

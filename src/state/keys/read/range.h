@@ -26,14 +26,19 @@ class Range final : public Selection {
   bool prepare(Budget& budget, size_t* looked_at) override { return prepare(budget, looked_at, nullptr); }
   // If the first call completes, `*selected` has the result, and no second pass is needed.
   bool prepare(Budget& budget, size_t* looked_at, Versions* selected);
-  bool read(Budget& budget, Visit visit) override;
+  bool read(Need need, Budget& budget, Visit visit) override;
 
  private:
   struct Order {
+    const Keyspace* keyspace;
     const RangeRequest* request;
+    Budget* work;  // It pays for decompression.
     bool operator()(const Version* a, const Version* b) const;
   };
   struct Sorted {
+    Sorted(const Keyspace& keyspace, const RangeRequest& request) : versions(Order{&keyspace, &request, &work}) {}
+
+    Budget work{0};
     absl::btree_set<const Version*, Order> versions;
     absl::btree_set<const Version*, Order>::const_iterator next;
   };

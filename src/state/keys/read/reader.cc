@@ -13,11 +13,12 @@ namespace {
 class AppliedView final : public View {
  public:
   AppliedView(const Keyspace& keyspace, int64_t revision) : keyspace_(keyspace), revision_(revision) {}
+  const Keyspace& keyspace() const override { return keyspace_; }
   int64_t revision() const override { return revision_; }
   int64_t compacted() const override { return keyspace_.compacted(); }
   std::optional<bool> any_of(Span span, Searches::Progress at, Test test) const override {
     return keyspace_.any_of(span, {.revision = revision_}, at.next_key, at.budget, at.looked_at,
-                            [&](const Version& version) { return test(version.entry()); });
+                            [&](const Version& version) { return test(Seen::of(version)); });
   }
 
  private:
@@ -73,7 +74,7 @@ class Responder {
     response.header.revision = revision_ = verdict_.revision;
     const Version* const before = put.prev_kv ? keyspace_.find(put.key, now()) : nullptr;
     if (before != nullptr && take_room(bytes_of(*before, true))) {
-      response.prev_kv = before->entry().copy();
+      response.prev_kv = keyspace_.copy_of(*before, budget_);
     } else if (before != nullptr) {
       const uint64_t position = keyspace_.first_change_after(now());
       out_.selections.push_back(std::make_unique<Replaced>(keyspace_, position, position + 1, &response.prev_kv));
@@ -120,9 +121,7 @@ class Responder {
     if (bytes > 0 && !take_room(bytes)) return false;
     out->reserve(versions.size());
     for (const Version* const version : versions) {
-      Entry entry = version->entry();
-      if (!with_values) entry.value = {};
-      out->push_back(entry.copy());
+      out->push_back(with_values ? keyspace_.copy_of(*version, budget_) : version->fields().copy());
     }
     return true;
   }

@@ -27,7 +27,7 @@ class Selection {
   virtual bool prepare(Budget& /*budget*/, size_t* /*looked_at*/) { return true; }
   // Visits the next versions. Returns true after the last one; the next call then starts over. REQUIRES: it is
   // prepared.
-  virtual bool read(Budget& budget, Visit visit) = 0;
+  virtual bool read(Need need, Budget& budget, Visit visit) = 0;
 };
 
 // The versions that some consecutive changes of the history have replaced. REQUIRES: each has replaced one.
@@ -38,10 +38,10 @@ class Replaced final : public Selection {
 
   Field field() const override { return field_; }
   uint64_t first_needed() const override { return begin_; }
-  bool read(Budget& budget, Visit visit) override {
-    for (; next_ < end_; budget.spend(cost::kStep)) {
+  bool read(Need need, Budget& budget, Visit visit) override {
+    for (Bytes buffer; next_ < end_; budget.spend(cost::kStep)) {
       if (budget.is_spent()) return false;
-      visit(keyspace_.change(next_++).previous->entry());
+      visit(keyspace_.entry_of(*keyspace_.change(next_++).previous, &buffer, budget, need));
     }
     next_ = begin_;
     return true;

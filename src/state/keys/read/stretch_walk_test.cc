@@ -44,7 +44,7 @@ int64_t read_page(const Keyspace& keyspace, RangeRequest& request, int64_t revis
   for (Budget budget(1000); !range.prepare(budget, looked_at);) budget = Budget(1000);
   Bytes last;
   Budget all = Budget::unlimited();
-  range.read(all, [&](const Entry& entry) { last = entry.key; });
+  range.read(Need::value, all, [&](const Entry& entry) { last = entry.key; });
   request.key = last + '\0';
   return response.count;
 }

@@ -5,6 +5,8 @@
 
 #include "base/assert.h"
 #include "base/checksum.h"
+#include "base/plant.h"
+#include "base/probe.h"
 #include "state/keys/snapshot/record.h"
 
 namespace conclave::keys {
@@ -15,15 +17,18 @@ constexpr size_t kRecordBytes = 16;  // about, without key and value
 
 }  // namespace
 
-Cursor::Cursor(Keyspace& keyspace, uint64_t seed) : keyspace_(keyspace), seed_(seed) {
+Cursor::Cursor(Keyspace& keyspace, Measure measure, uint64_t seed)
+    : keyspace_(keyspace), is_packed_(measure == Measure::packed), seed_(seed) {
   CONCLAVE_ASSERT(keyspace.is_open());
   CONCLAVE_ASSERT(!keyspace.unwritten_);
   const Unwritten::Extent extent{.base_revision = keyspace.compacted() - 1,
                                  .last_revision = keyspace.revision(),
                                  .imports = keyspace.imports_,
                                  .first_change = keyspace.first_kept_,
-                                 .end_of_changes = keyspace.end_of_changes()};
-  keyspace.unwritten_.emplace(extent, keyspace.garbage_);
+                                 .end_of_changes = keyspace.end_of_changes(),
+                                 .is_packed = is_packed_};
+  keyspace.values_.drop_unused_dictionaries();
+  keyspace.unwritten_.emplace(extent, keyspace.values_, keyspace.garbage_);
   checkpoints_.reserve(keyspace.checkpoints().size());
   for (const auto& [lease, seconds_left] : keyspace.checkpoints()) checkpoints_.push_back({lease, seconds_left});
   Encoder out(&records_);
@@ -45,6 +50,8 @@ void Cursor::emit(Sink sink, Put put) {
 }
 
 bool Cursor::next(size_t size_hint, Sink sink, absl::FunctionRef<bool(uint64_t)> is_stored) {
+  name_ = 0;
+  if (emit_dictionary(sink)) return true;
   const Record record = stage_ == Stage::base ? Record::base : Record::change;
   versions_.clear();
   bytes_ = 0;
@@ -68,16 +75,58 @@ bool Cursor::next(size_t size_hint, Sink sink, absl::FunctionRef<bool(uint64_t)>
   }
   name_ = versions_.empty() ? 0 : name_ | 1;
   if (name_ != 0 && is_stored(name_)) return true;
-  for (const Version* const version : versions_) {
-    intact_ = intact_ && version->is_intact();
-    emit(sink, [&](Encoder& out) {
-      codec::put(out, record);
-      put_entry(out, version->entry());
-    });
-  }
+  for (const Version* const version : versions_) emit_version(*version, record == Record::change, sink);
   if (!records_.empty()) sink(records_);
   records_.clear();
   return stage_ != Stage::done;
+}
+
+// Values are compressed while the snapshot runs, so a new dictionary can appear between any two pieces.
+bool Cursor::emit_dictionary(Sink sink) {
+  if (!is_packed_) return false;
+  for (const auto& [number, kept] : keyspace_.values().dictionaries().all()) {
+    if (!dictionaries_.insert(number).second) continue;
+    if (stage_ != Stage::leases) CONCLAVE_PROBE("keys.dictionary-within-snapshot");
+    if (stage_ != Stage::leases && CONCLAVE_PLANT(dictionary_not_saved)) continue;
+    intact_ = intact_ && kept.dictionary.is_intact();
+    Encoder out(&records_);
+    codec::put(out, Record::dictionary);
+    out.u8(number);
+    out.zigzag(kept.trained_ms);
+    out.bytes(kept.dictionary.bytes());
+    sink(std::exchange(records_, {}));
+    return true;
+  }
+  return false;
+}
+
+void Cursor::emit_version(const Version& version, bool is_change, Sink sink) {
+  intact_ = intact_ && version.is_intact();
+  Entry entry = version.fields();
+  entry.value = version.stored();
+  std::optional<PackedValue> packed;
+  if (keyspace_.unwritten_->takes_packed(version)) {
+    const Version::Held& held = version.held();
+    packed = {held.form, static_cast<uint8_t>(held.dictionary), version.value_size(), held.plain_hash, entry.value};
+  } else if (version.is_packed()) {
+    Budget all = Budget::unlimited();
+    entry.value = keyspace_.values().read(version, &buffer_, all).value_or(BytesView());
+    intact_ = intact_ && entry.digest() == version.digest();
+    if (is_packed_) {
+      CONCLAVE_PROBE("keys.base-newer-than-snapshot");
+      packed = keyspace_.values().pack_alone(entry.value, version.held().plain_hash, all);
+    }
+  }
+  emit(sink, [&](Encoder& out) {
+    if (!packed) {
+      codec::put(out, is_change ? Record::change : Record::base);
+      return put_entry(out, entry);
+    }
+    codec::put(out, is_change ? Record::packed_change : Record::packed_base);
+    entry.value = packed->bytes;
+    put_entry(out, entry);
+    put_packing(out, *packed);
+  });
 }
 
 void Cursor::emit_leases(size_t bytes, Sink sink) {
@@ -109,10 +158,19 @@ void Cursor::emit_checkpoints(size_t bytes, Sink sink) {
 // at different places therefore soon cut at the same places again.
 bool Cursor::gather(const Version& version, size_t size_hint) {
   const uint64_t digest = version.digest();
-  const uint64_t words[] = {name_, static_cast<uint64_t>(version.mod_revision), digest};
+  // A piece of an earlier snapshot is valid in this one only if this one has its dictionaries.
+  const bool stays_packed = keyspace_.unwritten_->takes_packed(version);
+  uint64_t packing = 0;
+  if (is_packed_ && version.is_packed()) {
+    const Dictionaries& dictionaries = keyspace_.values().dictionaries();
+    const uint8_t number = stays_packed ? version.held().dictionary : dictionaries.current();
+    packing = 1 + number + (number == Dictionaries::kNone ? 0 : dictionaries.find(number)->hash());
+  }
+  const uint64_t words[] = {name_, static_cast<uint64_t>(version.mod_revision), digest, packing};
   name_ = xxh3_64({reinterpret_cast<const char*>(words), sizeof(words)}, seed_);
   versions_.push_back(&version);
-  const size_t bytes = kRecordBytes + version.key->size + version.value_size();
+  const size_t bytes =
+      kRecordBytes + version.key->size + (stays_packed ? version.stored().size() : version.value_size());
   bytes_ += bytes;
   return bytes_ >= size_hint || (bytes_ >= size_hint / 4 && digest % (size_hint / 2 + 1) < bytes);
 }

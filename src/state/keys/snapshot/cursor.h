@@ -7,11 +7,12 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <vector>
 
 #include "absl/functional/function_ref.h"
 #include "state/keys/keyspace.h"
-#include "state/keys/lease_walk.h"
+#include "state/keys/read/lease_walk.h"
 
 namespace conclave::keys {
 
@@ -20,9 +21,10 @@ class Cursor {
   // Gets some whole records, few enough to be loaded in one step.
   using Sink = absl::FunctionRef<void(BytesView records)>;
 
-  // `seed` is a secret, so that clients cannot make two pieces with one name.
-  // REQUIRES: the keyspace is open, has no other cursor, and outlives this one.
-  explicit Cursor(Keyspace& keyspace, uint64_t seed = 0);
+  // `seed` is a secret, so that clients cannot make two pieces with one name. With Measure::plain, it emits only
+  // records that releases before data format 4 can read. REQUIRES: the keyspace is open, has no other cursor, and
+  // outlives this one.
+  Cursor(Keyspace& keyspace, Measure measure, uint64_t seed = 0);
   ~Cursor() { keyspace_.unwritten_.reset(); }
   Cursor(const Cursor&) = delete;
   Cursor& operator=(const Cursor&) = delete;
@@ -32,7 +34,8 @@ class Cursor {
   bool next(size_t size_hint, Bytes* out) {
     return next(size_hint, [out](BytesView records) { out->append(records); }, [](uint64_t) { return false; });
   }
-  // The name of the piece that next() has just emitted or left out. Equal names mean equal bytes. 0: it was no piece.
+  // The name of the piece that next() has just emitted or left out. Pieces with equal names can replace each other.
+  // 0: it was no piece.
   uint64_t piece() const { return name_; }
   // Every emitted version has matched its digest.
   bool intact() const { return intact_; }
@@ -42,13 +45,19 @@ class Cursor {
 
   void emit_leases(size_t bytes, Sink sink);
   void emit_checkpoints(size_t bytes, Sink sink);
+  // Emits a dictionary that the snapshot lacks. Returns false if there is none.
+  bool emit_dictionary(Sink sink);
+  void emit_version(const Version& version, bool is_change, Sink sink);
   // Adds a version to the piece. Returns true if the piece ends with it.
   bool gather(const Version& version, size_t size_hint);
   template <class Put>
   void emit(Sink sink, Put put);
 
   Keyspace& keyspace_;
+  const bool is_packed_;
   const uint64_t seed_;
+  std::set<uint8_t> dictionaries_;  // those that were emitted
+  Bytes buffer_;
   Stage stage_ = Stage::leases;
   Bytes records_;  // that the sink has yet to get
   LeaseWalk leases_{keyspace_};

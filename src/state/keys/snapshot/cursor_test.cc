@@ -12,7 +12,7 @@ struct Writer {
     const std::map<uint64_t, Bytes> earlier = std::exchange(pieces, {});
     Bytes all;
     reused = 0;
-    Cursor cursor(keyspace);
+    Cursor cursor(keyspace, Measure::plain);
     for (bool more = true; more;) {
       Bytes chunk;
       more = cursor.next(
@@ -71,7 +71,8 @@ TEST(KeysCursor, CheckpointsAreThoseOfTheBeginningAndCountInTheDigest) {
   const uint64_t with = master.keyspace.digest();
   EXPECT_NE(with, without);
   Bytes bytes;
-  for (Cursor cursor(master.keyspace); cursor.next(1, &bytes);) master.keyspace.apply(CheckpointFact{{{7, 0}, {8, 0}}});
+  for (Cursor cursor(master.keyspace, Measure::plain); cursor.next(1, &bytes);)
+    master.keyspace.apply(CheckpointFact{{{7, 0}, {8, 0}}});
   EXPECT_EQ(master.keyspace.digest(), without);
   EXPECT_TRUE(bytes.ends_with("\5\x0e\x50\5\x10\x64"));
   Keyspace loaded;

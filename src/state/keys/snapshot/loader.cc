@@ -12,9 +12,16 @@ namespace {
 constexpr int64_t kRevisionMax = 2 * kImportedRevisionMax;  // far from where counting would overflow
 
 bool is_plausible(const Entry& entry) {
-  if (entry.key.empty() || entry.mod_revision <= 0) return false;
+  if (entry.key.empty() || entry.mod_revision <= 0 || entry.value.size() >= Version::kPackable) return false;
   if (entry.version == 0) return entry.value.empty() && entry.create_revision == 0 && entry.lease == 0;
   return entry.version > 0 && entry.version <= kRevisionMax && entry.create_revision <= entry.mod_revision;
+}
+
+// Records come in the order of their types, with these exceptions.
+uint8_t rank_of(Record record, uint8_t rank_of_previous) {
+  if (record == Record::dictionary) return rank_of_previous;
+  if (record == Record::packed_base) record = Record::base;
+  return std::to_underlying(record == Record::packed_change ? Record::change : record);
 }
 
 }  // namespace
@@ -24,8 +31,9 @@ Result<> Loader::feed(BytesView records) {
   while (!in.rest().empty()) {
     const uint8_t record = in.u8();
     const bool is_head = record == std::to_underlying(Record::head);
-    if (record < last_record_ || is_head == keyspace_.is_open()) in.fault();
-    last_record_ = record;
+    const uint8_t rank = rank_of(Record{record}, last_record_);
+    if (rank < last_record_ || is_head == keyspace_.is_open()) in.fault();
+    last_record_ = rank;
     switch (static_cast<Record>(record)) {
       case Record::head:
         take_head(in);
@@ -33,11 +41,14 @@ Result<> Loader::feed(BytesView records) {
       case Record::lease:
         take_lease(in);
         break;
-      case Record::base:
-        take_base(in);
+      case Record::dictionary:
+        take_dictionary(in);
         break;
+      case Record::base:
       case Record::change:
-        take_change(in);
+      case Record::packed_base:
+      case Record::packed_change:
+        take_version(in, /*is_change=*/Record{rank} == Record::change, /*is_packed=*/rank != record);
         break;
       case Record::checkpoint:
         take_checkpoint(in);
@@ -77,27 +88,41 @@ void Loader::take_lease(Decoder& in) {
   }
 }
 
-void Loader::take_base(Decoder& in) {
-  const Entry entry = get_entry(in);
-  const bool in_order = last_base_key_ < entry.key;
-  if (!in.ok() || !is_plausible(entry) || entry.version == 0 || entry.mod_revision >= keyspace_.compacted() ||
-      !in_order) {
-    return in.fault();
-  }
-  last_base_key_ = entry.key;
-  if (visit_) return visit_(entry, /*is_change=*/false);
-  add(entry);
+void Loader::take_dictionary(Decoder& in) {
+  const uint8_t number = in.u8();
+  const int64_t trained_ms = in.zigzag();
+  const BytesView bytes = in.bytes();
+  if (!in.ok() || !keyspace_.values_.dictionaries().load(number, trained_ms, bytes)) in.fault();
 }
 
-void Loader::take_change(Decoder& in) {
-  const Entry entry = get_entry(in);
-  if (!in.ok() || !is_plausible(entry) || entry.mod_revision < last_revision_ ||
-      entry.mod_revision > keyspace_.revision()) {
-    return in.fault();
+bool Loader::is_in_order(const Entry& entry, bool is_change) {
+  if (is_change) {
+    return entry.mod_revision <= keyspace_.revision() &&
+           std::exchange(last_revision_, entry.mod_revision) <= entry.mod_revision;
   }
-  last_revision_ = entry.mod_revision;
-  if (visit_) return visit_(entry, /*is_change=*/true);
-  keyspace_.add_to_history(add(entry));
+  if (entry.version == 0 || entry.mod_revision >= keyspace_.compacted() || last_base_key_ >= entry.key) return false;
+  last_base_key_ = entry.key;
+  return true;
+}
+
+// A packed value is only copied. The checksums of the file cover its bytes, and the scrub later decompresses it.
+void Loader::take_version(Decoder& in, bool is_change, bool is_packed) {
+  Values& values = keyspace_.values_;
+  const Entry entry = get_entry(in);
+  const PackedValue packed = is_packed ? get_packing(in, entry.value) : PackedValue();
+  if (!in.ok() || !is_plausible(entry) || !is_in_order(entry, is_change)) return in.fault();
+  if (is_packed && !values.accepts(entry, packed)) return in.fault();
+  if (visit_) return visit_(entry, is_packed ? entry.digest(packed.plain_hash) : entry.digest(), is_change);
+
+  Key* const key = keyspace_.key_named(entry.key);
+  Version* const version =
+      keyspace_.add_version(is_packed ? values.make_version(key, entry, packed) : values.make_version(key, entry, 0));
+  if (is_change) keyspace_.add_to_history(version);
+  attach_to_lease(*version);
+  if (is_relative(packed.form)) ++without_base_;
+  const Version* const replaced = version->previous;
+  if (replaced == nullptr || !replaced->is_packed() || !is_relative(replaced->held().form)) return;
+  if (version->is_packable() && entry.version == replaced->put().version + 1) --without_base_;
 }
 
 void Loader::take_checkpoint(Decoder& in) {
@@ -116,29 +141,30 @@ void Loader::take_checkpoint(Decoder& in) {
 }
 
 // Old versions may name leases that have ended.
-Version* Loader::add(const Entry& entry) {
-  Version* const version = keyspace_.add_version(keyspace_.key_named(entry.key), entry, 0);
+void Loader::attach_to_lease(const Version& version) {
   const auto keys_of = [this](int64_t id) {
     const auto lease = keyspace_.leases_.find(id);
     return lease == keyspace_.leases_.end() ? nullptr : &lease->second.keys;
   };
-  if (const int64_t former = version->previous == nullptr ? 0 : version->previous->lease(); former != 0) {
+  if (const int64_t former = version.previous == nullptr ? 0 : version.previous->lease(); former != 0) {
     Index* const keys = keys_of(former);
-    keys == nullptr ? --without_lease_ : keys->erase(version->key);
+    keys == nullptr ? --without_lease_ : keys->erase(version.key);
   }
-  if (entry.lease == 0) return version;
-  if (Index* const keys = keys_of(entry.lease)) {
-    keys->insert(keys->end(), version->key);
+  if (version.lease() == 0) return;
+  if (Index* const keys = keys_of(version.lease())) {
+    keys->insert(keys->end(), version.key);
   } else {
     ++without_lease_;
   }
-  return version;
 }
 
 Result<> Loader::finish() {
   if (keyspace_.compacted_ > 0 && CONCLAVE_PLANT(snapshot_forgets_mark)) keyspace_.compacted_ = -1;
   if (without_lease_ > 0)
     return fail(ErrorKind::corrupt, "an etcd key in the snapshot is attached to a lease that does not exist");
+  if (without_base_ > 0) {
+    return fail(ErrorKind::corrupt, "an etcd value in the snapshot is compressed against a version that is missing");
+  }
   return {};
 }
 

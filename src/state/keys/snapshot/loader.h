@@ -13,7 +13,8 @@ namespace conclave::keys {
 
 class Loader {
  public:
-  using Visit = std::function<void(const Entry& version, bool is_change)>;
+  // The value of `version` may be compressed.
+  using Visit = std::function<void(const Entry& version, uint64_t digest, bool is_change)>;
 
   // With `visit`, the versions go there and the leases only enter the digest, so the keyspace stays small. It is then
   // good only for digest(). REQUIRES: the keyspace is empty.
@@ -31,10 +32,11 @@ class Loader {
  private:
   void take_head(Decoder& in);
   void take_lease(Decoder& in);
-  void take_base(Decoder& in);
-  void take_change(Decoder& in);
+  void take_dictionary(Decoder& in);
+  void take_version(Decoder& in, bool is_change, bool is_packed);
   void take_checkpoint(Decoder& in);
-  Version* add(const Entry& entry);
+  bool is_in_order(const Entry& entry, bool is_change);
+  void attach_to_lease(const Version& version);
 
   Keyspace& keyspace_;
   const Visit visit_;
@@ -42,6 +44,7 @@ class Loader {
   uint8_t last_record_ = 0;
   int64_t last_revision_ = 0;  // in the history
   size_t without_lease_ = 0;   // keys whose newest version names a lease that does not exist
+  size_t without_base_ = 0;    // relative values that no suitable version has followed
 };
 
 }  // namespace conclave::keys

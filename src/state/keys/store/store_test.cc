@@ -45,7 +45,7 @@ TEST_F(UnwrittenTest, ASnapshotHoldsOnlyTheVersionsThatItHasYetToWrite) {
   const uint64_t live = master.keyspace.memory_bytes();
   overwrite_all();
   const Bytes expected = snapshot_of(master.keyspace);
-  Cursor cursor(master.keyspace);
+  Cursor cursor(master.keyspace, Measure::plain);
   Bytes bytes;
   for (size_t written = 0; written < 200; written += 20) {
     while (bytes.size() < expected.size() * written / 200) cursor.next(1000, &bytes);
@@ -61,7 +61,7 @@ TEST_F(UnwrittenTest, ASnapshotHoldsOnlyTheVersionsThatItHasYetToWrite) {
 TEST_F(UnwrittenTest, WhatAnAbandonedSnapshotHeldIsFreedInSlices) {
   overwrite_all();
   {
-    const Cursor cursor(master.keyspace);
+    const Cursor cursor(master.keyspace, Measure::plain);
     overwrite_all();
     compact();
   }
@@ -87,7 +87,8 @@ TEST(Unwritten, NeitherSweepsNorDefragmentationChangeASnapshot) {
       change(40);
       const Bytes expected = snapshot_of(master.keyspace);
       Bytes bytes;
-      for (Cursor cursor(master.keyspace); cursor.next(random.below(60), &bytes);) change(random.below(6));
+      for (Cursor cursor(master.keyspace, Measure::plain); cursor.next(random.below(60), &bytes);)
+        change(random.below(6));
       ASSERT_EQ(bytes, expected) << "seed " << seed << ", round " << round;
     }
   }

@@ -76,15 +76,17 @@ bool Unwritten::retain(uint64_t position, Version* version) {
 }
 
 Key* Unwritten::adopt(Version* version) {
+  if (version->is_packed() && !takes_packed(*version)) values_.unpack_forgotten(*version);
+  if (version->is_packable()) version->held().next = nullptr;
   version->previous = nullptr;
   version->key = make_key(version->key->name());
   version->key->newest = version;
-  bytes_ += key_bytes(version->key->size) + version_bytes(*version);
+  bytes_ += key_bytes(version->key->size) + memory_bytes(*version);
   return version->key;
 }
 
 void Unwritten::release(Key* retained) {
-  bytes_ -= key_bytes(retained->size) + version_bytes(*retained->newest);
+  bytes_ -= key_bytes(retained->size) + memory_bytes(*retained->newest);
   free_key(retained);
 }
 

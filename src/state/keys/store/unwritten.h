@@ -11,6 +11,7 @@
 #include "absl/functional/function_ref.h"
 #include "base/work/discarded.h"
 #include "state/keys/census.h"
+#include "state/keys/packing/values.h"
 #include "state/keys/version.h"
 
 namespace conclave::keys {
@@ -24,12 +25,14 @@ class Unwritten {
     uint32_t imports = 0;
     uint64_t first_change = 0;
     uint64_t end_of_changes = 0;
+    bool is_packed = false;  // The snapshot may have compressed values.
   };
   // Returns true if it wants no more versions for now.
   using Take = absl::FunctionRef<bool(const Version&)>;
 
   // `garbage` gets the versions that are still retained at the end.
-  Unwritten(const Extent& extent, Discarded& garbage) : extent_(extent), garbage_(garbage) {}
+  Unwritten(const Extent& extent, Values& values, Discarded& garbage)
+      : extent_(extent), values_(values), garbage_(garbage) {}
   ~Unwritten();
   Unwritten(const Unwritten&) = delete;
   Unwritten& operator=(const Unwritten&) = delete;
@@ -50,6 +53,13 @@ class Unwritten {
     return !swept_.empty() && version.mod_revision >= swept_.front()->mod_revision;
   }
 
+  // Whether the snapshot can take the compressed value of the version as it is. A base may be too new for that.
+  bool takes_packed(const Version& version) const {
+    if (!extent_.is_packed || !version.is_packed()) return false;
+    const Version::Held& held = version.held();
+    return !is_relative(held.form) || held.next == nullptr || held.next->mod_revision <= extent_.last_revision;
+  }
+
   uint64_t retained_bytes() const { return bytes_ + swept_.size() * sizeof(void*); }
 
  private:
@@ -60,6 +70,7 @@ class Unwritten {
   void release(Key* retained);
 
   const Extent extent_;
+  Values& values_;
   Discarded& garbage_;
 
   std::optional<Bytes> next_key_{std::in_place};  // There is none after the end of the base.

@@ -46,7 +46,7 @@ inline std::expected<TxnResponse, Code> whole_response(
                             [&](std::optional<KeyValue>* one) { *one = entry.copy(); }},
                  (*next)->field());
     };
-    if (*is_ready && (*next)->read(budget, add)) ++next;
+    if (*is_ready && (*next)->read(Need::value, budget, add)) ++next;
   }
   return std::move(response->message);
 }
@@ -112,9 +112,9 @@ class Master {
   Verdict verdict_;
 };
 
-inline Bytes snapshot_of(Keyspace& keyspace) {
+inline Bytes snapshot_of(Keyspace& keyspace, Measure measure = Measure::packed) {
   Bytes bytes;
-  for (Cursor cursor(keyspace); cursor.next(100, &bytes);) {
+  for (Cursor cursor(keyspace, measure); cursor.next(100, &bytes);) {
   }
   return bytes;
 }

@@ -29,7 +29,7 @@ struct EvaluatorSettings {
   size_t closing_bytes_max = 96 << 10;     // what a closed session owns goes in several transactions if it is more
   // Paths of the locks that a session may hold: a master of an earlier release gives them up in one transaction.
   size_t lock_bytes_max = 16 << 20;
-  // Of Service::memory_bytes(). A request that would make the state larger than this, or a subtree larger than its
+  // Of Service::counted_bytes(). A request that would make the state larger than this, or a subtree larger than its
   // SubtreeLimit, is refused with quota_exceeded. Decisions and the cell's own writes are never refused, and sessions
   // only when they alone take a quarter of this. With a limit of 0, overwriting is refused too.
   size_t state_bytes_max = kNoLimit;

@@ -34,7 +34,7 @@ std::optional<std::string> Growth::limit_passed(uint64_t state_bytes_max) const 
     if (passes(before + share.bytes, account->limit.bytes_max)) return share.name;
   }
   if (making_.bytes <= 0) return std::nullopt;
-  const int64_t before = static_cast<int64_t>(state_.memory_bytes()) + proposed_bytes_;
+  const int64_t before = static_cast<int64_t>(state_.counted_bytes()) + proposed_bytes_;
   return passes(before + making_.bytes, state_bytes_max) ? std::optional(std::string()) : std::nullopt;
 }
 

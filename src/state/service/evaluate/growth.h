@@ -37,7 +37,7 @@ class Growth {
   // What a request to the keyspace may add.
   uint64_t room_for_keys(uint64_t state_bytes_max) const {
     const uint64_t proposed = proposed_bytes_ > 0 ? static_cast<uint64_t>(proposed_bytes_) : 0;
-    return keys::room_in(state_.keyspace, state_.memory_bytes(), proposed, state_bytes_max);
+    return keys::room_in(state_.counted_sizes(), proposed, state_bytes_max);
   }
   // The limit that it passes: the name of a SubtreeLimit, or an empty one for `state_bytes_max`. Nothing: it fits.
   std::optional<std::string> limit_passed(uint64_t state_bytes_max) const;

@@ -36,7 +36,7 @@ TEST(KeysInServiceTest, TheyAreInTheDigestAndInASnapshotThatIsTakenWhileTheyChan
   ASSERT_TRUE(load(loaded, bytes, 3));
   EXPECT_EQ(loaded.digest(), digest);
   expect_summary_in_rounds(loaded, bytes, 1);
-  EXPECT_EQ(loaded.keyspace().find("a")->value(), "value");
+  EXPECT_EQ(loaded.keyspace().find("a")->stored(), "value");
   EXPECT_EQ(loaded.keyspace().leases().at(7).keys.size(), 3U);
 }
 
@@ -78,7 +78,7 @@ TEST(KeysInServiceTest, AScrubOfTheStateReadsThem) {
   Scrub scrub(cell.service);
   while (scrub.passes() < 2) scrub.read(1);
   EXPECT_EQ(scrub.damage(), "");
-  *const_cast<char*>(cell.service.keyspace().find("c")->value().data()) ^= 1;
+  *const_cast<char*>(cell.service.keyspace().find("c")->stored().data()) ^= 1;
   while (scrub.passes() < 3) scrub.read(1);
   EXPECT_EQ(scrub.damage(), "an etcd key of revision 5 does not match its digest (checksum)");
 }
@@ -94,8 +94,8 @@ TEST(KeysInServiceTest, TheirHistoryLeavesHalfOfTheMemoryToTheTree) {
   while (run(txn(put("a", Bytes(10'000, 'x'))))) {
   }
   cell.apply_all();
-  EXPECT_LE(cell.service.keyspace().history_bytes(), kBytesMax / 2);
-  EXPECT_GE(cell.service.keyspace().history_bytes(), kBytesMax / 2 - 30'000);
+  EXPECT_LE(cell.service.counted_sizes().history, kBytesMax / 2);
+  EXPECT_GE(cell.service.counted_sizes().history, kBytesMax / 2 - 30'000);
   cell.run({.body = CreateRequest{.path = "/n", .data = Bytes(kBytesMax / 3, 'x'), .acl = kOpen}});
   EXPECT_FALSE(cell.refused);
 }

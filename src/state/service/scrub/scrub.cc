@@ -26,7 +26,7 @@ const std::string& Scrub::damage() const {
 }
 
 uint64_t Scrub::pass_bytes() const {
-  return state_.tree.data_bytes() + state_.keyspace.memory_bytes() +
+  return state_.tree.data_bytes() + state_.keyspace.plain_bytes() +
          (state_.tree.node_count() + state_.sessions.size() + state_.locks.size()) * kItemBytes;
 }
 

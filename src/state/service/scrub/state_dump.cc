@@ -29,7 +29,7 @@ StateDump::StateDump(Service& service)
 }
 
 uint64_t StateDump::bytes() const {
-  return 2 * state_.tree.data_bytes() + state_.tree.node_count() * kLineBytes + 2 * state_.keyspace.memory_bytes();
+  return 2 * state_.tree.data_bytes() + state_.tree.node_count() * kLineBytes + 2 * state_.keyspace.plain_bytes();
 }
 
 bool StateDump::next(size_t size_hint, Bytes* out) {
@@ -45,12 +45,15 @@ bool StateDump::add_keys(size_t end, Bytes* out) {
   bool more = false;
   if (!key_turn_) return false;
   const Bytes first = *std::exchange(key_turn_, std::nullopt);
+  Bytes buffer;
+  Budget all = Budget::unlimited();
   state_.keyspace.for_each({first, keys::Span::kToTheEnd}, {}, [&](const keys::Version& version) {
-    const keys::Entry entry = version.entry();
+    keys::Entry entry = version.fields();
     if (more = out->size() > end; more) {
       key_turn_ = Bytes(entry.key);
       return false;
     }
+    entry.value = state_.keyspace.values().read(version, &buffer, all).value_or(BytesView());  // It may be damaged.
     *out += fmt::format(R"({{{},{},"create_revision":{},"mod_revision":{},"version":{},"lease":"{:x}"}})"
                         "\n",
                         json_data("key", entry.key), json_data("value", entry.value), entry.create_revision,

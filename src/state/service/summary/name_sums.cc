@@ -87,10 +87,9 @@ Result<> NameSums::erase_node(std::string_view path) {
   return {};
 }
 
-void NameSums::add_version(const keys::Entry& version, bool is_change) {
+void NameSums::add_version(const keys::Entry& version, uint64_t digest, bool is_change) {
   const Name name = name_of_key(version.key);
   if (!is_in_round(name)) return;
-  const uint64_t digest = version.digest();
   const Known now = version.version == 0 ? Known() : Known{.exists = true, .digest = digest};
   Known* const known = find(name);
   const Known before = known == nullptr ? Known() : std::exchange(*known, now);

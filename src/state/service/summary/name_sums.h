@@ -33,7 +33,7 @@ class NameSums {
 
   Result<> add_node(std::string_view path, const snapshot::NodeFields& fields, uint64_t acl_hash, bool is_change);
   Result<> erase_node(std::string_view path);
-  void add_version(const keys::Entry& version, bool is_change);
+  void add_version(const keys::Entry& version, uint64_t digest, bool is_change);
 
   // Returns whether another round is needed.
   Result<bool> end_round();

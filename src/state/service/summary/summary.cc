@@ -172,8 +172,8 @@ class SummaryPass {
     return {};
   }
 
-  void take_version(const keys::Entry& version, bool is_change) {
-    if (adds_) return findings_.names->add_version(version, is_change);
+  void take_version(const keys::Entry& version, uint64_t digest, bool is_change) {
+    if (adds_) return findings_.names->add_version(version, digest, is_change);
     if (is_change) findings_.names->mark_changed_key(version.key);
   }
 

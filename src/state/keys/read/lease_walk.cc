@@ -1,4 +1,4 @@
-#include "state/keys/lease_walk.h"
+#include "state/keys/read/lease_walk.h"
 
 namespace conclave::keys {
 

@@ -1,5 +1,6 @@
 // Reads the keyspace again, a slice at a time, and checks each version against the digest that it got at its birth:
-// first the newest one of every key, then those that the history has replaced, then the leases. Loop thread only.
+// first the newest one of every key, then those that the history has replaced, then the leases. It decompresses packed
+// values for that. Loop thread only.
 #pragma once
 
 #include <cstdint>
@@ -7,7 +8,8 @@
 #include <string>
 
 #include "state/keys/keyspace.h"
-#include "state/keys/lease_walk.h"
+#include "state/keys/read/lease_walk.h"
+#include "state/keys/upkeep/version_walk.h"
 
 namespace conclave::keys {
 
@@ -20,12 +22,11 @@ class Scrub {
   const std::string& damage() const { return damage_; }
 
  private:
-  uint64_t check(const Version& version);
+  uint64_t check(const Keyspace& keyspace, const Version& version);
 
   bool under_way_ = false;
-  std::optional<Bytes> key_turn_;  // nothing: the keys are read
-  uint64_t change_turn_ = 0;
-  uint64_t end_of_changes_ = 0;  // when the keys were read
+  VersionWalk versions_;
+  Bytes buffer_;
   std::optional<LeaseWalk> leases_;
   uint64_t leases_digest_ = 0;  // of those that the walk has yet to list
   std::string damage_;

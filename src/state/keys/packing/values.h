@@ -1,0 +1,118 @@
+// Allocates versions, and compresses their values. Packing is local to a replica: the log, the responses and the
+// digests have plain values, so two replicas may hold the same version in different forms. Pure.
+//
+// A new value waits in a queue, uncompressed. When its turn comes, the version before it is compressed against it, and
+// then the value itself with a dictionary.
+//
+// Invariants:
+//   V1  A relative value is based on the next version of its key. The sweep frees the oldest versions first, so a base
+//       outlives the values that need it.
+//   V2  No version whose number is a multiple of kChainMax is relative, which bounds the cost of a read.
+//   V3  The size of a value depends on no data that its writer is forbidden to read. Clients can see the sum of sizes.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <deque>
+#include <optional>
+
+#include "base/memory/value_blocks.h"
+#include "base/work/budget.h"
+#include "state/keys/packing/compressor.h"
+#include "state/keys/packing/dictionaries.h"
+#include "state/keys/packing/options.h"
+#include "state/keys/users.h"
+#include "state/keys/version.h"
+
+namespace conclave::keys {
+
+// A compressed value, as a snapshot has it.
+struct PackedValue {
+  Form form = Form::alone;
+  uint8_t dictionary = Dictionaries::kNone;
+  uint64_t plain_size = 0;
+  uint64_t plain_hash = 0;
+  BytesView bytes;
+};
+
+class Values {
+ public:
+  static constexpr int64_t kChainMax = 16;
+  static constexpr size_t kPackableBytesMin = 256, kPackableBytesMax = 2 << 20;
+
+  // The memory that compression saves. Each value that it may compress takes a little more, so it can be negative.
+  struct Savings {
+    int64_t live = 0, overwritten = 0, deleted = 0;
+    int64_t total() const { return live + overwritten + deleted; }
+  };
+  struct Figures {
+    Savings saved;
+    uint64_t packed_bytes = 0, packed_plain_bytes = 0;  // of the values that are compressed
+    uint64_t backlog_bytes = 0;                         // of those that wait
+  };
+
+  // `users` are those of the same keyspace.
+  explicit Values(const Users& users) : users_(users) {}
+
+  // The version follows the newest one of the key. The key does not change.
+  Version* make_version(Key* key, const Entry& entry, uint32_t place);
+  // Likewise with another value than the entry's. REQUIRES: accepts(entry, value).
+  Version* make_version(Key* key, const Entry& entry, const PackedValue& value);
+  // Whether it can be read, provided that a relative value gets its base.
+  bool accepts(const Entry& entry, const PackedValue& value) const;
+  // Moves the version to a new allocation. REQUIRES: only its key points to it.
+  Version* move_version(Version* version);
+  // Moves only the value. REQUIRES: it is packable.
+  void move_value(Version& version);
+  // The version has left the keyspace, and may be freed.
+  void forget(Version& version);
+  // Makes a forgotten version independent of its base and its dictionary.
+  void unpack_forgotten(Version& version);
+  // The versions are about to be discarded.
+  void clear(Discarded& discarded);
+
+  // Returns the plain value, which is valid until the keyspace or `*buffer` changes. It returns nothing if the memory
+  // is damaged. REQUIRES: it is no deletion.
+  std::optional<BytesView> read(const Version& version, Bytes* buffer, Budget& budget) const;
+  // Compresses a value without keeping the result, which is valid until the next call of this object.
+  std::optional<PackedValue> pack_alone(BytesView value, uint64_t hash, Budget& budget) const;
+
+  // The queue has positions that only grow.
+  uint64_t end_of_queue() const { return first_queued_ + queue_.size(); }
+  bool has_queued_before(uint64_t position) const { return first_queued_ < position; }
+  // REQUIRES: the queue is not empty.
+  void pack_next(Budget& budget);
+  // Puts the value back into the queue if it uses a dictionary that has expired.
+  void renew(Version& version, Budget& budget);
+  void drop_unused_dictionaries() { dictionaries_.drop_unused(compressor_); }
+
+  const Figures& figures() const { return figures_; }
+  Dictionaries& dictionaries() { return dictionaries_; }
+  const Dictionaries& dictionaries() const { return dictionaries_; }
+  void set_sample_bytes(size_t bytes) { sample_bytes_ = bytes; }
+
+ private:
+  Version* allocate(Key* key, const Entry& entry, uint32_t size_or_check, uint32_t place);
+  // Adds the version to the figures, or with -1 removes it. Nothing that they depend on may change in between.
+  void count(const Version& version, int sign);
+  // Replaces the bytes and the form of a version that is not counted.
+  void store(Version& version, Form form, BytesView bytes, uint8_t dictionary = Dictionaries::kNone);
+  void repack(Version& version, Form form, BytesView bytes, uint8_t dictionary = Dictionaries::kNone);
+  Version*& place_in_queue(const Version& version);
+  bool pack_against_next(Version& version, Budget& budget);
+  void follow_users(Budget& budget);
+
+  const Users& users_;
+  ValueBlocks blocks_;
+  mutable Compressor compressor_;
+  Dictionaries dictionaries_;
+  size_t sample_bytes_ = PackingOptions().sample_bytes;
+  Figures figures_;
+  std::deque<Version*> queue_;  // A version that was freed leaves a null.
+  uint64_t first_queued_ = 0;
+  std::array<Bytes, 2> buffers_;
+  uint64_t users_revision_ = 0;
+  bool may_use_bases_ = true;
+};
+
+}  // namespace conclave::keys

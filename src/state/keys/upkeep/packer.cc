@@ -1,0 +1,66 @@
+#include "state/keys/upkeep/packer.h"
+
+#include <algorithm>
+#include <cstdlib>
+#include <utility>
+
+#include "base/probe.h"
+
+namespace conclave::keys {
+
+bool Packer::pack_some(Keyspace& keyspace, const Conditions& now, Budget& budget) {
+  Values& values = keyspace.values_;
+  // Near the limit nothing may wait, or the master would refuse writes for memory that compression is about to free.
+  const bool has_room = now.state_bytes < now.state_bytes_max - now.state_bytes_max / 8;
+  backlog_bytes_max_ = has_room ? std::min<uint64_t>(now.options.backlog_bytes_max, now.state_bytes_max / 64) : 0;
+  values.set_sample_bytes(now.options.sample_bytes);
+  if (std::abs(now.now_ms - marked_ms_) >= now.options.cold_after.ms()) {
+    marked_ms_ = now.now_ms;
+    cold_ = std::exchange(marked_, values.end_of_queue());
+    if (!keyspace.unwritten_) values.drop_unused_dictionaries();
+    // The next dictionary may be worse, so a replica without room keeps the ones that it has.
+    const bool must_renew = has_room && values.dictionaries().expire(now.now_ms, now.options.dictionary_life);
+    if (must_renew && !renewal_) renewal_.emplace();
+  }
+
+  const auto has_backlog = [&] { return values.figures().backlog_bytes > backlog_bytes_max_ / 2; };
+  while (!budget.is_spent()) {
+    if (values.has_queued_before(cold_) || has_backlog()) {
+      values.pack_next(budget);
+      continue;
+    }
+    if (!renewal_ || !has_room) return true;
+    const auto renew = [&](Version* version) {
+      if (version != nullptr) values.renew(*version, budget);
+      budget.spend(cost::kItem);
+      return !budget.is_spent() && !has_backlog();
+    };
+    if (renewal_->advance(keyspace, renew)) renewal_.reset();
+  }
+  return false;
+}
+
+bool Packer::keep_up(Keyspace& keyspace, Budget& budget) {
+  Values& values = keyspace.values_;
+  const uint64_t& backlog = values.figures().backlog_bytes;
+  if (backlog_seen_) owed_ += 2 * (backlog - std::min(backlog, *backlog_seen_));
+  while (owed_ > 0 && backlog > backlog_bytes_max_ && !budget.is_spent()) {
+    CONCLAVE_PROBE("keys.applying-waits-for-packing");
+    const uint64_t before = backlog;
+    values.pack_next(budget);
+    owed_ -= std::min(owed_, before - backlog);
+  }
+  if (backlog <= backlog_bytes_max_) owed_ = 0;
+  backlog_seen_ = backlog;
+  return owed_ == 0;
+}
+
+bool Packer::pack_to_fit(Keyspace& keyspace, uint64_t bytes_max) {
+  Budget all = Budget::unlimited();
+  while (keyspace.values_.figures().backlog_bytes > 0 &&
+         room_in(keyspace.sizes(Measure::packed), 0, bytes_max / 4 * 3) == 0)
+    keyspace.values_.pack_next(all);
+  return keyspace.memory_bytes() <= bytes_max;
+}
+
+}  // namespace conclave::keys
