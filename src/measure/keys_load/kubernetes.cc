@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/random.h"
+#include "measure/keys_load/pods.h"
 
 namespace conclave::measure::keys_load {
 namespace {
@@ -73,9 +74,10 @@ class Cluster {
     if (key < options_.nodes) return fmt::format("{}kube-node-lease/node-{:07}", prefix_of(0), key);
     return fmt::format("{}namespace-{:04}/object-{:08}", prefix_of(1 + key % (options_.watchers - 1)), key % 997, key);
   }
-  // A third of it is random, so it compresses to about that size.
+  // Returns the next value of the key. A third of a node lease is random.
   Bytes value_of(size_t key) {
-    Bytes value(key < options_.nodes ? kLeaseBytes : options_.value_bytes, 'x');
+    if (key >= options_.nodes) return pods_.value(key, versions_[key - options_.nodes]++);
+    Bytes value(kLeaseBytes, 'x');
     for (size_t at = 0; at + sizeof(uint64_t) <= value.size() / 3; at += sizeof(uint64_t)) {
       const uint64_t word = random_.u64();
       std::memcpy(value.data() + at, &word, sizeof(word));
@@ -285,6 +287,8 @@ class Cluster {
   os::World& world_;
   const Options& options_;
   Random random_{1};
+  Pods pods_{options_.value_bytes};
+  std::vector<uint32_t> versions_ = std::vector<uint32_t>(options_.keys);  // the next one of each object
   std::vector<std::unique_ptr<Link>> links_;  // for updates, for each watch, and one for lists and compactions
   std::vector<int64_t> revisions_;            // of each key
   std::vector<int64_t> watched_;              // the revision of the last event of each prefix

@@ -3,10 +3,12 @@
 #include <algorithm>
 #include <cstring>
 #include <fmt/format.h>
+#include <optional>
 #include <utility>
 
 #include "base/random.h"
 #include "measure/keys_load/lane.h"
+#include "measure/keys_load/pods.h"
 
 namespace conclave::measure::keys_load {
 namespace {
@@ -29,7 +31,7 @@ class Load {
         watched_(options.watchers),
         seen_(options.connections) {
     value_.resize(options.value_bytes);
-    for (char& c : value_) c = static_cast<char>(random_.u64());  // nothing that compresses
+    if (options.has_pods) pods_.emplace(options.value_bytes);
     const size_t count = options.connections * options.outstanding;
     callers_.reserve(count);
     for (size_t i = 0; i < count; ++i) {
@@ -218,6 +220,14 @@ class Load {
 
   keys::PutRequest put_request(std::string key) {
     ++stamp_;
+    if (pods_) {
+      value_ = pods_->value(std::hash<BytesView>{}(BytesView(key).substr(base_.size())), 2 * stamp_);
+    } else {  // Every value is new, so that it compresses neither with a dictionary nor against another version.
+      for (size_t at = 0; at < value_.size(); at += sizeof(uint64_t)) {
+        const uint64_t word = random_.u64();
+        std::memcpy(value_.data() + at, &word, std::min(sizeof word, value_.size() - at));
+      }
+    }
     std::memcpy(value_.data(), &stamp_, sizeof stamp_);
     return {.key = std::move(key), .value = value_};
   }
@@ -266,6 +276,7 @@ class Load {
   const std::string base_;  // of the keys of this run
   Random random_{1};
   Bytes value_;
+  std::optional<Pods> pods_;
   std::vector<std::unique_ptr<Link>> links_;  // of callers, then of watchers
   std::vector<int64_t> watched_;              // the revision of each watcher's last event
   std::vector<int64_t> seen_;                 // the highest revision answered on each link of callers

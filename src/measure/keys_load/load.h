@@ -22,6 +22,9 @@ enum class Workload : uint8_t {
   watch_one,          // all watch one key; an operation is a put, and ends when the last has its event
   watch_own,          // each watches a prefix of its own; an operation is a put, and ends when its event has come
   kubernetes,         // kubernetes.h
+  write_pods,         // capacity.h, like the next two
+  list_pods,
+  watch_pods,
 };
 
 struct Options {
@@ -34,10 +37,14 @@ struct Options {
   size_t watchers = 0;     // each with a connection of its own, besides these
   size_t keys = 1'000;
   size_t value_bytes = 256;
-  uint64_t rate = 0;  // operations a second at most; 0: no limit
+  bool has_pods = false;  // Values are pods instead of random bytes.
+  uint64_t rate = 0;      // operations a second at most; 0: no limit
   Duration warm_up = Duration::millis(500);
   Duration measured = Duration::seconds(2);  // a fill takes as long as it must
   size_t nodes = 100'000;                    // of Kubernetes
+  size_t first = 0;                          // capacity.h describes these three.
+  uint64_t version = 0;
+  int64_t revision = 0;
 };
 
 struct Figures {

@@ -7,8 +7,10 @@
 
 #include "base/codec/text.h"
 #include "env/address.h"
+#include "measure/keys_load/capacity.h"
 #include "measure/keys_load/kubernetes.h"
 #include "measure/keys_load/load.h"
+#include "measure/keys_load/pods.h"
 #include "os/open_files.h"
 
 namespace conclave::measure::keys_load {
@@ -16,7 +18,10 @@ namespace {
 
 constexpr std::string_view kUsage =
     "usage: conclave_keys_load --servers HOST:PORT,... [OPTION VALUE]...\n"
-    "  --workload     put (default), read, serializable-read, mixed, create, fill, watch-one, watch-own or kubernetes\n"
+    "  --workload     put (default), read, serializable-read, mixed, create, fill, watch-one, watch-own, kubernetes,\n"
+    "                 write-pods, list-pods or watch-pods\n"
+    "  --values       random (default) or pods; kubernetes and *-pods always use pods, with a --size of 2000 to "
+    "500000\n"
     "  --protocol     grpc (default) or json\n"
     "  --connections  number of client connections (1), with --outstanding calls on each (1; always 1 with JSON)\n"
     "  --watchers     number of watch connections; calls in flight: 1 for watch-one, at most this number for "
@@ -25,11 +30,13 @@ constexpr std::string_view kUsage =
     "  --warmup-ms (500), --measured-ms (2000), --pids P,... of the processes whose CPU time is measured\n"
     "  for kubernetes: --nodes (100000) leases, and --keys objects of --size bytes in --watchers "
     "prefixes\n"
+    "  for *-pods: the pods from --first (0) up to --keys, in --version (0), at or from --revision (0: the newest)\n"
     "exit codes: 0 the run is valid; 1 an answer was wrong or a call failed; 2 bad arguments\n";
 
 // In the order of Workload.
-constexpr auto kWorkloads = std::to_array<std::string_view>(
-    {"put", "read", "serializable-read", "mixed", "create", "fill", "watch-one", "watch-own", "kubernetes"});
+constexpr auto kWorkloads =
+    std::to_array<std::string_view>({"put", "read", "serializable-read", "mixed", "create", "fill", "watch-one",
+                                     "watch-own", "kubernetes", "write-pods", "list-pods", "watch-pods"});
 
 template <class T, class Parse>
 bool take_list(std::string_view text, const Parse& parse, std::vector<T>* list) {
@@ -65,8 +72,15 @@ bool take_option(std::string_view name, std::string_view value, Options* options
   if (name == "--nodes") return take_number<size_t>(value, 1, &options->nodes);
   if (name == "--size") return take_number<size_t>(value, 8, &options->value_bytes);
   if (name == "--rate") return take_number<uint64_t>(value, 0, &options->rate);
+  if (name == "--first") return take_number<size_t>(value, 0, &options->first);
+  if (name == "--version") return take_number<uint64_t>(value, 0, &options->version);
+  if (name == "--revision") return take_number<int64_t>(value, 0, &options->revision);
   if (name == "--warmup-ms") return take_millis(value, 0, &options->warm_up);
   if (name == "--measured-ms") return take_millis(value, 1, &options->measured);
+  if (name == "--values") {
+    options->has_pods = value == "pods";
+    return value == "pods" || value == "random";
+  }
   if (name == "--protocol") {
     options->format = value == "json" ? api::Format::json : api::Format::protobuf;
     return value == "json" || value == "grpc";
@@ -81,6 +95,12 @@ bool fit_together(const Options& options) {
   const size_t calls = options.connections * options.outstanding;
   if (options.servers.empty() || (options.format == api::Format::json && options.outstanding > 1)) return false;
   if (options.workload == Workload::fill && options.rate > 0) return false;
+  const bool fits_pod = options.value_bytes >= Pods::kBytesMin && options.value_bytes <= Pods::kBytesMax;
+  if ((options.has_pods || options.workload >= Workload::kubernetes) && !fits_pod) return false;
+  if (options.workload >= Workload::write_pods) {
+    return options.format == api::Format::protobuf && options.first < options.keys &&
+           (options.workload != Workload::watch_pods || (calls == 1 && options.version > 0));
+  }
   if (options.workload == Workload::kubernetes) {
     return options.format == api::Format::protobuf && options.watchers >= 2 &&
            calls <= std::min(options.nodes, options.keys);
@@ -112,6 +132,7 @@ int run(std::span<char* const> words) {
   const auto world = os::World::create({});
   if (!world) give_up(world.error().message);
   if (options.workload == Workload::kubernetes) return run_kubernetes(**world, options), 0;
+  if (options.workload >= Workload::write_pods) return run_capacity(**world, options), 0;
   const Figures figures = run_load(**world, options);
   if (figures.operations == 0) give_up("no operation ended within the measured time");
   print(figures);
