@@ -34,8 +34,8 @@ def ask(address: str, call: str, request: dict[str, Any], timeout_s: float = 30)
         connection.close()
 
 
-def figures_of(command: Sequence[object]) -> Figures:
-    done = subprocess.run(list(map(str, command)), capture_output=True, text=True, timeout=LOAD_TIMEOUT_S, check=False)
+def figures_of(command: Sequence[object], timeout_s: float = LOAD_TIMEOUT_S) -> Figures:
+    done = subprocess.run(list(map(str, command)), capture_output=True, text=True, timeout=timeout_s, check=False)
     if done.returncode != 0:
         raise InvalidRun(f"{' '.join(map(str, command))}: {done.stderr}")
     figures: Figures = json.loads(done.stdout)
@@ -56,9 +56,10 @@ class Side:
     def pids(self, number: int) -> list[int]:
         return [self.servers.replicas[number].pid]
 
-    def command(self, *options: object) -> list[str]:
+    def command(self, *options: object, at: Sequence[int] = ()) -> list[str]:
+        """The load goes to the members `at`, or to all."""
         pids = ",".join(str(pid) for number in self.servers.replicas for pid in self.pids(number))
-        return [str(conclave_binary().parent / "conclave_keys_load"), "--servers", self.endpoints(), "--pids", pids,
+        return [str(conclave_binary().parent / "conclave_keys_load"), "--servers", self.endpoints(*at), "--pids", pids,
                 *map(str, options)]
 
     def load(self, *options: object) -> Figures:

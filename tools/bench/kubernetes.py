@@ -1,9 +1,9 @@
 #!/usr/bin/python3
 """The load of a large Kubernetes cluster on a cell and on etcd 3.5, three members each, one system after the other.
 
-Both get node leases of 400 B and objects of 2 KiB in 60 watched prefixes. 516 callers then update them with the API
-server's transaction, as fast as the store answers: first only node leases, and then 5 % objects too. Meanwhile the
-history is compacted every five minutes, and all keys are listed once.
+Both get node leases of 400 B and pod-like objects of 2 KiB in 60 watched prefixes. 516 callers then update them with
+the API server's transaction, as fast as the store answers: first only node leases, and then 5 % objects too. Meanwhile
+the history is compacted every five minutes, and all keys are listed once.
 
 The table goes to standard output as Markdown, and progress to standard error.
 Exit codes: 0 all targets are met; 1 a target is missed, or the run was invalid; 2 bad arguments.
@@ -119,7 +119,7 @@ def report(results: dict[str, Result], arguments: argparse.Namespace) -> bool:
             memory = cell.phases["mixed"]["VmHWM"] / etcd.phases["mixed"]["VmHWM"]
             if not arguments.rate:
                 targets.append(("updates per second, relative to etcd", rate, "at least 5", rate >= 5))
-            targets.append(("peak memory, relative to etcd", memory, "at most 0.65", memory <= 0.65))
+            targets.append(("peak memory, relative to etcd", memory, "at most 0.25", memory <= 0.25))
         print_table("Targets", ["", "measured", "target", ""],
                     [[name, f"{value:,.2f}", target, "met" if is_met else "MISSED"]
                      for name, value, target, is_met in targets])

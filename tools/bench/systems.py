@@ -167,11 +167,11 @@ class EtcdEnsemble(Ensemble):
 
     name = "etcd"
 
-    def __init__(self, program=None, options=()):
+    def __init__(self, program=None, options=(), **ensemble):
         self.program, self.options = program or shutil.which("etcd"), options
         if not self.program:
             raise EnsembleError("etcd is not installed (Debian package etcd-server)")
-        super().__init__()
+        super().__init__(**ensemble)
 
     def configure(self, replica):
         pass

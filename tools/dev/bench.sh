@@ -37,6 +37,10 @@ cmd_bench() {
     setup_groups bench && build_preset release conclave conclave_keys_load || return 1
     exec "$PYTHON" "$ROOT/tools/bench/kubernetes.py" "${@:2}"
   fi
+  if [[ ${1:-} == capacity ]]; then
+    setup_groups bench && build_preset release conclave conclave_keys_load || return 1
+    exec "$PYTHON" -B "$ROOT/tools/bench/capacity.py" "${@:2}"
+  fi
   if [[ ${1:-} == stalls ]]; then
     setup_groups bench && build_preset release conclave conclave-etcd conclave_lock_sessions || return 1
     exec "$PYTHON" "$ROOT/tools/bench/stalls/main.py" "${@:2}"
