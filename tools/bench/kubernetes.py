@@ -51,8 +51,8 @@ def measure(side: Side, arguments: argparse.Namespace) -> Result:
     result = Result(side.title)
     pids = [side.pids(number)[0] for number in side.servers.replicas]
     command = side.command("--workload", "kubernetes", "--nodes", arguments.nodes, "--keys", arguments.objects,
-                           "--size", 2048, "--watchers", 60, "--connections", 12, "--outstanding", 43,
-                           "--rate", arguments.rate, "--warmup-ms", int(arguments.minutes * 1500),
+                           "--values", "pods", "--size", 2048, "--watchers", 60, "--connections", 12,
+                           "--outstanding", 43, "--rate", arguments.rate, "--warmup-ms", int(arguments.minutes * 1500),
                            "--measured-ms", int(arguments.minutes * 60_000))
     cpu = cpu_seconds(pids)
     with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as load:

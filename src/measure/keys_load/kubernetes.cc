@@ -74,10 +74,10 @@ class Cluster {
     if (key < options_.nodes) return fmt::format("{}kube-node-lease/node-{:07}", prefix_of(0), key);
     return fmt::format("{}namespace-{:04}/object-{:08}", prefix_of(1 + key % (options_.watchers - 1)), key % 997, key);
   }
-  // Returns the next value of the key. A third of a node lease is random.
+  // Returns the next value of the key. A value that is not a pod is one third random.
   Bytes value_of(size_t key) {
-    if (key >= options_.nodes) return pods_.value(key, versions_[key - options_.nodes]++);
-    Bytes value(kLeaseBytes, 'x');
+    if (key >= options_.nodes && options_.has_pods) return pods_.value(key, versions_[key - options_.nodes]++);
+    Bytes value(key < options_.nodes ? kLeaseBytes : options_.value_bytes, 'x');
     for (size_t at = 0; at + sizeof(uint64_t) <= value.size() / 3; at += sizeof(uint64_t)) {
       const uint64_t word = random_.u64();
       std::memcpy(value.data() + at, &word, sizeof(word));

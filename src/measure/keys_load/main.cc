@@ -20,7 +20,7 @@ constexpr std::string_view kUsage =
     "usage: conclave_keys_load --servers HOST:PORT,... [OPTION VALUE]...\n"
     "  --workload     put (default), read, serializable-read, mixed, create, fill, watch-one, watch-own, kubernetes,\n"
     "                 write-pods, list-pods or watch-pods\n"
-    "  --values       random (default) or pods; kubernetes and *-pods always use pods, with a --size of 2000 to "
+    "  --values       random (default) or pods; *-pods always use pods, which need a --size of 2000 to "
     "500000\n"
     "  --protocol     grpc (default) or json\n"
     "  --connections  number of client connections (1), with --outstanding calls on each (1; always 1 with JSON)\n"
@@ -96,7 +96,7 @@ bool fit_together(const Options& options) {
   if (options.servers.empty() || (options.format == api::Format::json && options.outstanding > 1)) return false;
   if (options.workload == Workload::fill && options.rate > 0) return false;
   const bool fits_pod = options.value_bytes >= Pods::kBytesMin && options.value_bytes <= Pods::kBytesMax;
-  if ((options.has_pods || options.workload >= Workload::kubernetes) && !fits_pod) return false;
+  if ((options.has_pods || options.workload >= Workload::write_pods) && !fits_pod) return false;
   if (options.workload >= Workload::write_pods) {
     return options.format == api::Format::protobuf && options.first < options.keys &&
            (options.workload != Workload::watch_pods || (calls == 1 && options.version > 0));

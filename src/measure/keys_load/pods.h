@@ -18,10 +18,10 @@ class Pods {
   static constexpr size_t kBytesMin = 2'000, kBytesMax = 500'000;
   static constexpr size_t kWorkloads = 4'096;  // far more than a dictionary can hold
 
-  // REQUIRES: kBytesMin <= bytes <= kBytesMax.
   explicit Pods(size_t bytes) : bytes_(bytes), workloads_(kWorkloads) {}
 
   // An even version is ready, and has exactly the given size. An odd one is not ready, and is longer.
+  // REQUIRES: the size is between kBytesMin and kBytesMax.
   Bytes value(uint64_t object, uint64_t version);
 
  private:
