@@ -174,6 +174,7 @@ Result<ReplicaOnDisk> recover(const env::World& world, const Options& options, F
   const auto replay = [&](const consensus::Entry& entry) {
     if (options.consensus.witness || unreadable) return false;  // a witness's whole log stays in memory
     Budget all = Budget::unlimited();
+    recovered.service->postpone_packing(options.evaluator.state_limit());
     if (auto applied = applier.apply(entry, all.left(), all); !applied) return unreadable = applied.error(), false;
     if (entry.kind == consensus::EntryKind::membership) {
       was_listed = was_listed || lists_this_disk();

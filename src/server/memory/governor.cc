@@ -1,6 +1,7 @@
 #include "server/memory/governor.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "server/memory/settings.h"
 
@@ -9,6 +10,7 @@ namespace {
 
 constexpr size_t kProgramBytes = 16 << 20;  // what an empty server takes, with the buffers of its journal
 constexpr size_t kKernelBytes = 12 << 20;   // for it: the code that runs, page tables, sockets
+constexpr size_t kReturnedBytesMin = 32 << 20;
 constexpr Duration kPauseMax = Duration::seconds(600);
 
 size_t minus(size_t a, size_t b) {
@@ -27,6 +29,15 @@ bool Governor::has_lasting_surplus(const Sample& now, size_t waste) {
   return true;
 }
 
+// It holds once after each large compaction or deletion, when the state has stopped shrinking.
+bool Governor::has_freed_much(const Sample& now) {
+  state_peak_ = std::max(state_peak_, now.state);
+  const bool is_shrinking = now.state < std::exchange(last_state_, now.state);
+  if (is_shrinking || state_peak_ - now.state < std::max(kReturnedBytesMin, state_peak_ / 16)) return false;
+  state_peak_ = now.state;
+  return true;
+}
+
 Governor::Decision Governor::decide(const Sample& now) {
   const size_t unknown = minus(now.resident, now.state + now.buffers);
   const size_t waste = minus(unknown, kProgramBytes);
@@ -39,7 +50,10 @@ Governor::Decision Governor::decide(const Sample& now) {
   if (now.is_defragmenting) last_pass_ = now.at;
   state_before_ = std::max(state_before_, now.state);
   const bool has_changed = now.state + now.memory / 32 < state_before_ || waste > waste_before_ + now.memory / 32;
-  const bool defragments = wastes_much && now.at - last_pass_ >= (has_changed ? kPauseMin : pause_);
+  const bool has_freed = has_freed_much(now);
+  const bool has_left_gaps = has_freed && !now.is_defragmenting && waste > std::max(kReturnedBytesMin, now.state / 8);
+  const bool defragments = has_left_gaps || (wastes_much && now.at - last_pass_ >= (has_changed ? kPauseMin : pause_));
+  const bool has_defragmented = std::exchange(was_defragmenting_, now.is_defragmenting) && !now.is_defragmenting;
   if (defragments) {
     pause_ = has_changed ? kPauseMin * 2 : std::min(pause_ * 2, kPauseMax);
     last_pass_ = now.at;
@@ -56,7 +70,8 @@ Governor::Decision Governor::decide(const Sample& now) {
           .tree_bytes_max = tree_bytes_max,
           .is_thrifty = is_thrifty_,
           .defragments = defragments,
-          .trims = has_lasting_surplus(now, waste) || defragments || (is_thrifty_ && !was_thrifty)};
+          .trims = has_lasting_surplus(now, waste) || has_freed || defragments || has_defragmented ||
+                   (is_thrifty_ && !was_thrifty)};
 }
 
 }  // namespace conclave::server

@@ -39,6 +39,7 @@ class Governor {
   static constexpr Duration kPauseMin = Duration::seconds(1);
 
   bool has_lasting_surplus(const Sample& now, size_t waste);
+  bool has_freed_much(const Sample& now);
 
   bool is_thrifty_ = false;
   Instant last_pass_{INT64_MIN / 2};  // ended
@@ -47,6 +48,9 @@ class Governor {
   size_t state_before_ = 0;  // the most since then
   size_t least_waste_ = 0;   // since the last surplus was returned
   std::optional<Instant> surplus_since_;
+  size_t state_peak_ = 0;  // since freed memory was last returned
+  size_t last_state_ = 0;
+  bool was_defragmenting_ = false;
 };
 
 }  // namespace conclave::server

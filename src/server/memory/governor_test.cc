@@ -46,6 +46,21 @@ TEST_F(GovernorTest, WhatABurstLeavesIsReturnedOnceAfterAMinute) {
   EXPECT_EQ(trims_within(600, 400), 1);
 }
 
+TEST_F(GovernorTest, WhatACompactionFreesIsReturnedWhenItEnds) {
+  const auto at = [&](size_t resident_mib, size_t state_mib, bool is_defragmenting = false) {
+    now = now + Duration::millis(100);
+    const Governor::Decision decision =
+        governor.decide({now, 16384 * kMiB, 11000 * kMiB, resident_mib * kMiB, state_mib * kMiB, 0, is_defragmenting});
+    return std::pair(decision.trims, decision.defragments);
+  };
+  const std::pair nothing(false, false);
+  for (const size_t state_mib : {2000U, 1950U, 1950U, 1800U, 1500U}) EXPECT_EQ(at(2050, state_mib), nothing);
+  EXPECT_EQ(at(2050, 1500), std::pair(true, true));
+  EXPECT_EQ(at(1900, 1500, true), nothing);
+  EXPECT_EQ(at(1900, 1500), std::pair(true, false));
+  EXPECT_EQ(at(1550, 1500), nothing);
+}
+
 TEST_F(GovernorTest, PassesThatDoNotHelpBecomeRare) {
   int passes = 0;
   for (int i = 0; i < 6000; ++i) passes += decide(250, 100).defragments ? 1 : 0;

@@ -297,16 +297,17 @@ Entry Keyspace::entry_of(const Version& version, Bytes* buffer, Budget& budget, 
     if (buffer->size() < version.value_size()) buffer->resize(version.value_size());
     entry.value = BytesView(*buffer).substr(0, version.value_size());
   } else {
-    const auto value = values_.read(version, buffer, budget);
+    const auto value =
+        need == Need::value ? values_.read(version, buffer, budget) : values_.read_cached(version, buffer, budget);
     CONCLAVE_ASSERT(value.has_value());
     entry.value = *value;
   }
   return entry;
 }
 
-KeyValue Keyspace::copy_of(const Version& version, Budget& budget) const {
+KeyValue Keyspace::copy_of(const Version& version, Budget& budget, Need need) const {
   KeyValue kv = version.fields().copy();
-  const BytesView value = entry_of(version, &kv.value, budget).value;
+  const BytesView value = entry_of(version, &kv.value, budget, need).value;
   if (!version.is_packed()) kv.value = value;
   return kv;
 }

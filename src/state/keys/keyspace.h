@@ -36,8 +36,12 @@
 
 namespace conclave::keys {
 
-// A reader that needs only the size of a value may get other bytes of that size, which saves decompressing it.
-enum class Need : uint8_t { value, size };
+// What a reader needs of a compressed value.
+enum class Need : uint8_t {
+  value,
+  cached_value,  // It was asked for by its key, as hot values are. Lists would only flush the cache.
+  size,          // Other bytes of the same size will do.
+};
 
 class Keyspace {
  public:
@@ -125,7 +129,7 @@ class Keyspace {
   // Returns the version with its value, which is valid until the keyspace or `*buffer` changes. The budget pays for
   // decompression. If that fails, the memory is damaged, and the process stops instead of returning other bytes.
   Entry entry_of(const Version& version, Bytes* buffer, Budget& budget, Need need = Need::value) const;
-  KeyValue copy_of(const Version& version, Budget& budget) const;
+  KeyValue copy_of(const Version& version, Budget& budget, Need need = Need::value) const;
   KeyValue copy_of(const Version& version) const {
     Budget all = Budget::unlimited();
     return copy_of(version, all);

@@ -80,14 +80,14 @@ TEST(KeyspaceTest, WhatIsCompactedIsFreedToTheLastByte) {
     master.run(txn(DeleteRequest{"gone", "gonf"}));
   }
   master.run(txn(put("last")));
-  const uint64_t before = master.keyspace.memory_bytes(), history = master.keyspace.sizes(Measure::plain).history;
+  const uint64_t before = master.keyspace.plain_bytes(), history = master.keyspace.sizes(Measure::plain).history;
   const int64_t half = master.keyspace.compaction_for(history / 2, Measure::plain);
   master.run(CompactRequest{half});
   EXPECT_LE(master.keyspace.sizes(Measure::plain).history, history / 2);
   EXPECT_GT(master.keyspace.sizes(Measure::plain).history, history / 2 - 3000);
   master.run(CompactRequest{master.keyspace.revision()});
   master.keyspace.sweep(1000);
-  EXPECT_EQ(master.keyspace.memory_bytes(), before - history + kHistoryEntryBytes);
+  EXPECT_EQ(master.keyspace.plain_bytes(), before - history + kHistoryEntryBytes);
   fresh.run(txn(put("stays", Bytes(1000, 'x')), put("last")));
   EXPECT_EQ(master.keyspace.memory_bytes(), fresh.keyspace.memory_bytes() - kHistoryEntryBytes);
 }

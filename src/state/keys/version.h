@@ -41,17 +41,13 @@ struct Moment {
   uint32_t writes = std::numeric_limits<uint32_t>::max();
 };
 
-// How a value is held (packing/values.h). Snapshots contain the numbers of the last three.
+// How a value is held (packing/values.h). Snapshots contain the numbers of the last two.
 enum class Form : uint32_t {
   queued,  // It is plain, and waits to be compressed.
   plain,
   alone,  // It is compressed with zstd, usually with a dictionary.
-  delta,  // It is compressed with zstd against the next version.
-  patch,  // It is a list of the bytes that differ from the next version.
+  delta,  // It is stored as its differences from the next version.
 };
-constexpr bool is_relative(Form form) {
-  return form == Form::delta || form == Form::patch;
-}
 
 struct Version;
 
@@ -89,7 +85,7 @@ struct Version {
     uint64_t plain_hash = 0;
     uint32_t check_or_position = 0;  // the checksum of packed bytes, or the position in the queue
     uint32_t size : 22 = 0;          // of `bytes`
-    Form form : 3 = Form::plain;
+    Form form : 2 = Form::plain;
     uint32_t dictionary : 6 = 0;
     bool has_tried_next : 1 = false;  // as a base
   };

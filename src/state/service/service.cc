@@ -277,6 +277,9 @@ bool Service::pack_keys(int64_t wall_ms, uint64_t state_bytes_max, const keys::P
   ServiceState& state = impl_->state;
   return state.packer.pack_some(state.keyspace, {wall_ms, state.memory_bytes(), state_bytes_max, options}, budget);
 }
+void Service::postpone_packing(uint64_t state_bytes_max) {
+  impl_->state.packer.postpone(impl_->state.keyspace, memory_bytes(), state_bytes_max);
+}
 
 const Lock* Service::lock(std::string_view path) const {
   return impl_->state.locks.find(path);

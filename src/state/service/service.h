@@ -241,6 +241,8 @@ class Service {
   // Compresses values that have become cold. Call it regularly, but not while a snapshot is being loaded. Returns false
   // if the budget was not enough.
   bool pack_keys(int64_t wall_ms, uint64_t state_bytes_max, const keys::PackingOptions& options, Budget& budget);
+  // Call it before each transaction of a replay, to leave the compression for later as far as memory allows.
+  void postpone_packing(uint64_t state_bytes_max);
 
   // --- figures
   uint64_t node_count() const;

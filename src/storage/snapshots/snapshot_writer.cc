@@ -152,7 +152,8 @@ class SnapshotOutput {
     const size_t packed =
         ZSTD_compressCCtx(context_.get(), buffer_.data() + kChunkHeaderSize, buffer_.size() - kChunkHeaderSize,
                           raw.data(), raw.size(), kCompressionLevel);
-    const bool compressed = !ZSTD_isError(packed) && packed < raw.size();
+    // A chunk of compressed values gains too little to be worth decompressing at each start.
+    const bool compressed = !ZSTD_isError(packed) && packed < raw.size() - raw.size() / 8;
     buffer_.resize(kChunkHeaderSize + (compressed ? packed : 0));
     if (!compressed) buffer_.append(raw);
     seal_chunk(0, compressed ? ChunkEncoding::zstd : ChunkEncoding::plain, life, raw.size());

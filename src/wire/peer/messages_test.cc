@@ -145,6 +145,16 @@ TEST(PeerMessages, TheMarksOfAReportAreFewAndInOrder) {
   EXPECT_FALSE(decode_digest_message(encode(report)));
 }
 
+TEST(PeerMessages, VitalsEndWithTheOptionalFieldsThatAreSet) {
+  const std::string first = hex(encode(Vitals()));
+  for (const auto& [vitals, rest] :
+       {std::pair(Vitals{.refuses_clients = true}, "01"), std::pair(Vitals{.keyspace_bytes = 9}, "000900000000000000"),
+        std::pair(Vitals{.refuses_clients = true, .keyspace_bytes = 9}, "010900000000000000")}) {
+    EXPECT_EQ(hex(encode(vitals)), first + rest);
+    EXPECT_EQ(decode_vitals(encode(vitals)).value(), vitals);
+  }
+}
+
 TEST(PeerMessages, ARangeIsAtMostOneChunk) {
   EXPECT_TRUE(decode_snapshot_message(encode(SnapshotRange{Index(1), 0, kSnapshotChunkBytesMax})));
   EXPECT_FALSE(decode_snapshot_message(encode(SnapshotRange{Index(1), 0, kSnapshotChunkBytesMax + 1})));

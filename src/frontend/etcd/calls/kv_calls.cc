@@ -107,7 +107,8 @@ void KvCalls::read_key(const CallPtr& call, keys::RangeRequest&& request, size_t
   api::KeyResponse response{.header = cell_.header()};
   Bytes buffer;
   cell_.context().executor.jobs().within_turn([&](Budget& budget) {
-    if (version != nullptr) response = {response.header, keyspace.entry_of(*version, &buffer, budget), 1};
+    if (version != nullptr)
+      response = {response.header, keyspace.entry_of(*version, &buffer, budget, keys::Need::cached_value), 1};
     budget.spend(cost::kItem + size * cost::kByte);
     return true;
   });

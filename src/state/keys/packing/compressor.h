@@ -1,5 +1,4 @@
-// The three ways to compress one value: with zstd and a dictionary, with zstd against another value, and as a patch to
-// another value of the same size. Decompression accepts any bytes. Pure.
+// Compresses single values with zstd and a dictionary. Decompression accepts any bytes. Pure.
 #pragma once
 
 #include <cstddef>
@@ -47,33 +46,22 @@ class Dictionary {
   std::unique_ptr<ZSTD_DDict_s, FreeZstd> tables_;
 };
 
-// The results of compression are valid until the next one. There is no result if it would exceed `bytes_max`.
+// The dictionary may be null.
 class Compressor {
  public:
-  // `dictionary` may be null.
+  // The result is valid until the next call. There is none if it would exceed `bytes_max`.
   std::optional<BytesView> compress(BytesView value, const Dictionary* dictionary, size_t bytes_max);
-  std::optional<BytesView> compress_against(BytesView value, BytesView base, size_t bytes_max);
-  // REQUIRES: both have the same size.
-  std::optional<BytesView> make_patch(BytesView value, BytesView base, size_t bytes_max);
+  // Returns false unless the result has exactly `size` bytes.
+  bool decompress(BytesView packed, const Dictionary* dictionary, size_t size, Bytes* out);
   // Frees the copy of the dictionary that was used last.
   void forget_dictionary() { prepared_.reset(); }
 
-  // These return false unless the result has exactly `size` bytes. `base` may lie in `*out`.
-  bool decompress(BytesView packed, const Dictionary* dictionary, size_t size, Bytes* out);
-  bool decompress_against(BytesView packed, BytesView base, size_t size, Bytes* out);
-  static bool apply_patch(BytesView patch, BytesView base, size_t size, Bytes* out);
-
  private:
-  ZSTD_CCtx_s* begin_compression();
-  std::optional<BytesView> finish_compression(BytesView value, size_t bytes_max);
-  ZSTD_DCtx_s* decompression();
-
   std::unique_ptr<ZSTD_CCtx_s, FreeZstd> compression_;
   std::unique_ptr<ZSTD_DCtx_s, FreeZstd> decompression_;
   std::unique_ptr<ZSTD_CDict_s, FreeZstd> prepared_;
   uint64_t prepared_hash_ = 0;
   Bytes packed_;
-  Bytes spare_;
 };
 
 // Encrypted and compressed values are recognized from a sample, for a hundredth of the cost of compressing them.

@@ -13,15 +13,16 @@
 namespace conclave::keys {
 namespace {
 
-constexpr size_t kZstdBytesMin = 512;  // Smaller values only get patches, which cost a twentieth as much.
+constexpr size_t kZstdBytesMin = 512;  // Smaller values are only stored as deltas, which cost far less.
 constexpr size_t kLargeBytes = 128 << 10;
 constexpr int64_t kLargeChainMax = Values::kChainMax / 4;
+constexpr size_t kCacheBytesMax = 2 << 20;
 
 constexpr size_t cost_of_compression(size_t bytes) {
-  return 2 * cost::kUpdate + 2 * bytes;
+  return 2 * cost::kUpdate + 4 * bytes;
 }
 constexpr size_t cost_of_decompression(size_t bytes) {
-  return cost::kUpdate / 2 + bytes / 2;
+  return cost::kUpdate + bytes * 3 / 2;
 }
 
 bool is_packable(size_t bytes) {
@@ -49,7 +50,8 @@ Version* Values::make_version(Key* key, const Entry& entry, uint32_t place) {
   CONCLAVE_ASSERT(entry.value.size() < Version::kPackable);
   const auto size = static_cast<uint32_t>(entry.value.size());
   const uint64_t hash = xxh3_64(entry.value);
-  Version* const version = allocate(key, entry, is_packable(size) ? size | Version::kPackable : size, place);
+  const bool may_pack = is_packable(size) && !looks_random(entry.value);
+  Version* const version = allocate(key, entry, may_pack ? size | Version::kPackable : size, place);
   auto* const put =
       new (version + 1) Version::Put{entry.create_revision, entry.version, entry.lease, entry.digest(hash)};
   if (!version->is_packable()) {
@@ -67,14 +69,14 @@ bool Values::accepts(const Entry& entry, const PackedValue& value) const {
   if (value.dictionary != Dictionaries::kNone) {
     return value.form == Form::alone && dictionaries_.all().contains(value.dictionary);
   }
-  return value.form == Form::alone || (is_relative(value.form) && entry.version % kChainMax != 0);
+  return value.form == Form::alone || (value.form == Form::delta && entry.version % kChainMax != 0);
 }
 
 Version* Values::make_version(Key* key, const Entry& entry, const PackedValue& value) {
   Version* const version = allocate(key, entry, static_cast<uint32_t>(value.plain_size) | Version::kPackable, 0);
   auto* const put =
       new (version + 1) Version::Put{entry.create_revision, entry.version, entry.lease, entry.digest(value.plain_hash)};
-  new (put + 1) Version::Held{.plain_hash = value.plain_hash, .has_tried_next = is_relative(value.form)};
+  new (put + 1) Version::Held{.plain_hash = value.plain_hash, .has_tried_next = value.form == Form::delta};
   store(*version, value.form, value.bytes, value.dictionary);
   count(*version, 1);
   return version;
@@ -154,6 +156,7 @@ void Values::clear(Discarded& discarded) {
   queue_ = {};
   compressor_ = {};
   dictionaries_ = {};
+  clear_cache();
   figures_ = {};
   users_revision_ = 0;
 }
@@ -165,15 +168,32 @@ std::optional<BytesView> Values::read(const Version& version, Bytes* buffer, Bud
   if (!version.is_packed()) return version.stored();
   const Version::Held& held = version.held();
   const size_t size = version.value_size();
-  budget.spend(held.form == Form::patch ? cost::kItem + size / 16 : cost_of_decompression(size));
   bool is_whole = false;
   if (held.form == Form::alone) {
+    budget.spend(cost_of_decompression(size));
     is_whole = compressor_.decompress(version.stored(), dictionaries_.find(held.dictionary), size, buffer);
   } else if (const auto base = held.next == nullptr ? std::nullopt : read(*held.next, buffer, budget)) {
-    is_whole = held.form == Form::patch ? Compressor::apply_patch(version.stored(), *base, size, buffer)
-                                        : compressor_.decompress_against(version.stored(), *base, size, buffer);
+    budget.spend(cost::kItem + size / 8);
+    is_whole = apply_delta(version.stored(), *base, size, &spare_);
+    buffer->swap(spare_);
   }
   return is_whole ? std::optional<BytesView>(*buffer) : std::nullopt;
+}
+
+std::optional<BytesView> Values::read_cached(const Version& version, Bytes* buffer, Budget& budget) const {
+  if (!version.is_packed() || version.value_size() > kCacheBytesMax / 8) return read(version, buffer, budget);
+  if (const auto cached = cache_.find(id_of(version)); cached != cache_.end()) return *buffer = cached->second;
+  const auto value = read(version, buffer, budget);
+  if (!value) return std::nullopt;
+  if (cache_bytes_ > kCacheBytesMax) clear_cache();
+  cache_bytes_ += value->size();
+  cache_.emplace(id_of(version), *value);
+  return value;
+}
+
+void Values::clear_cache() const {
+  cache_.clear();
+  cache_bytes_ = 0;
 }
 
 // --- packing
@@ -203,7 +223,7 @@ void Values::pack_next(Budget& budget) {
 }
 
 std::optional<PackedValue> Values::pack_alone(BytesView value, uint64_t hash, Budget& budget) const {
-  if (value.size() < kZstdBytesMin || looks_random(value)) return std::nullopt;
+  if (value.size() < kZstdBytesMin) return std::nullopt;
   budget.spend(cost_of_compression(value.size()));
   const uint8_t number = users_revision_ == users_.revision() || !users_.enabled() ? dictionaries_.current() : 0;
   const auto bytes = compressor_.compress(value, dictionaries_.find(number), value.size() - value.size() / 8);
@@ -223,22 +243,14 @@ bool Values::pack_against_next(Version& version, Budget& budget) {
   const auto value = read(version, buffers_.data(), budget), base = read(next, &buffers_[1], budget);
   if (!value || !base) return false;
 
-  budget.spend(cost::kItem + size / 4);
-  const size_t smaller = held.size - held.size / 8;
-  Form form = Form::patch;
-  std::optional<BytesView> bytes;
-  if (base->size() == size) {
-    bytes = compressor_.make_patch(*value, *base, std::min(smaller, size < kZstdBytesMin ? size / 2 : size / 8));
-  }
-  if (!bytes && size >= kZstdBytesMin && !looks_random(*value)) {
-    budget.spend(cost_of_compression((size + base->size()) / 2));
-    form = Form::delta;
-    bytes = compressor_.compress_against(*value, *base, std::min(smaller, size / 4));
-  }
+  const size_t bytes_max = std::min<size_t>(held.size - held.size / 8, size < kZstdBytesMin ? size / 2 : size / 4);
+  const auto bytes = deltas_.encode(*value, *base, bytes_max);
+  budget.spend(cost::kItem + (size + base->size()) / 4 + 8 * (bytes ? bytes->size() : bytes_max));
   // A value that does not match its hash stays as it is, so that the next snapshot or scrub finds the damage.
   if (!bytes || xxh3_64(*value) != held.plain_hash || xxh3_64(*base) != next.held().plain_hash) return false;
   CONCLAVE_PROBE("keys.packed-against-next");
-  repack(version, form, *bytes);
+  if (before_delta_ && version.is_packed()) before_delta_(version);
+  repack(version, Form::delta, *bytes);
   return true;
 }
 

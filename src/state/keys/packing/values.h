@@ -1,24 +1,28 @@
 // Allocates versions, and compresses their values. Packing is local to a replica: the log, the responses and the
 // digests have plain values, so two replicas may hold the same version in different forms. Pure.
 //
-// A new value waits in a queue, uncompressed. When its turn comes, the version before it is compressed against it, and
-// then the value itself with a dictionary.
+// A new value waits in a queue, uncompressed. When its turn comes, the version before it becomes a delta against it,
+// and then the value itself is compressed with a dictionary.
 //
 // Invariants:
-//   V1  A relative value is based on the next version of its key. The sweep frees the oldest versions first, so a base
+//   V1  A delta is based on the next version of its key. The sweep frees the oldest versions first, so a base
 //       outlives the values that need it.
-//   V2  No version whose number is a multiple of kChainMax is relative, which bounds the cost of a read.
+//   V2  No version whose number is a multiple of kChainMax is a delta, which bounds the cost of a read.
 //   V3  The size of a value depends on no data that its writer is forbidden to read. Clients can see the sum of sizes.
 #pragma once
 
 #include <array>
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <optional>
+#include <utility>
 
+#include "absl/container/flat_hash_map.h"
 #include "base/memory/value_blocks.h"
 #include "base/work/budget.h"
 #include "state/keys/packing/compressor.h"
+#include "state/keys/packing/delta.h"
 #include "state/keys/packing/dictionaries.h"
 #include "state/keys/packing/options.h"
 #include "state/keys/users.h"
@@ -34,6 +38,12 @@ struct PackedValue {
   uint64_t plain_hash = 0;
   BytesView bytes;
 };
+
+// Unlike its address alone, it does not stand for another version after this one is freed.
+using VersionId = std::pair<const Version*, uint64_t>;
+inline VersionId id_of(const Version& version) {
+  return {&version, version.digest()};
+}
 
 class Values {
  public:
@@ -58,7 +68,7 @@ class Values {
   Version* make_version(Key* key, const Entry& entry, uint32_t place);
   // Likewise with another value than the entry's. REQUIRES: accepts(entry, value).
   Version* make_version(Key* key, const Entry& entry, const PackedValue& value);
-  // Whether it can be read, provided that a relative value gets its base.
+  // Whether it can be read, provided that a delta gets its base.
   bool accepts(const Entry& entry, const PackedValue& value) const;
   // Moves the version to a new allocation. REQUIRES: only its key points to it.
   Version* move_version(Version* version);
@@ -74,6 +84,9 @@ class Values {
   // Returns the plain value, which is valid until the keyspace or `*buffer` changes. It returns nothing if the memory
   // is damaged. REQUIRES: it is no deletion.
   std::optional<BytesView> read(const Version& version, Bytes* buffer, Budget& budget) const;
+  // The same for a value that is likely to be read again soon.
+  std::optional<BytesView> read_cached(const Version& version, Bytes* buffer, Budget& budget) const;
+  void clear_cache() const;
   // Compresses a value without keeping the result, which is valid until the next call of this object.
   std::optional<PackedValue> pack_alone(BytesView value, uint64_t hash, Budget& budget) const;
 
@@ -89,6 +102,8 @@ class Values {
   const Figures& figures() const { return figures_; }
   Dictionaries& dictionaries() { return dictionaries_; }
   const Dictionaries& dictionaries() const { return dictionaries_; }
+  // `observer` gets each version whose compressed value is about to be replaced by a delta. It may be null.
+  void before_delta(std::function<void(const Version&)> observer) { before_delta_ = std::move(observer); }
   void set_sample_bytes(size_t bytes) { sample_bytes_ = bytes; }
 
  private:
@@ -105,12 +120,17 @@ class Values {
   const Users& users_;
   ValueBlocks blocks_;
   mutable Compressor compressor_;
+  DeltaEncoder deltas_;
   Dictionaries dictionaries_;
   size_t sample_bytes_ = PackingOptions().sample_bytes;
   Figures figures_;
   std::deque<Version*> queue_;  // A version that was freed leaves a null.
   uint64_t first_queued_ = 0;
   std::array<Bytes, 2> buffers_;
+  mutable Bytes spare_;
+  mutable absl::flat_hash_map<VersionId, Bytes> cache_;
+  mutable size_t cache_bytes_ = 0;
+  std::function<void(const Version&)> before_delta_;
   uint64_t users_revision_ = 0;
   bool may_use_bases_ = true;
 };

@@ -120,8 +120,9 @@ class Responder {
     for (const Version* const version : versions) bytes += bytes_of(*version, with_values);
     if (bytes > 0 && !take_room(bytes)) return false;
     out->reserve(versions.size());
+    const Need need = versions.size() == 1 ? Need::cached_value : Need::value;
     for (const Version* const version : versions) {
-      out->push_back(with_values ? keyspace_.copy_of(*version, budget_) : version->fields().copy());
+      out->push_back(with_values ? keyspace_.copy_of(*version, budget_, need) : version->fields().copy());
     }
     return true;
   }

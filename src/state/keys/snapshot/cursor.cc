@@ -74,8 +74,12 @@ bool Cursor::next(size_t size_hint, Sink sink, absl::FunctionRef<bool(uint64_t)>
       emit_checkpoints(size_hint, sink);
   }
   name_ = versions_.empty() ? 0 : name_ | 1;
-  if (name_ != 0 && is_stored(name_)) return true;
-  for (const Version* const version : versions_) emit_version(*version, record == Record::change, sink);
+  const bool is_left_out = name_ != 0 && is_stored(name_);
+  for (const Version* const version : versions_) {
+    if (!is_left_out) emit_version(*version, record == Record::change, sink);
+    unwritten.on_written(*version);
+  }
+  if (is_left_out) return true;
   if (!records_.empty()) sink(records_);
   records_.clear();
   return stage_ != Stage::done;
@@ -104,10 +108,9 @@ void Cursor::emit_version(const Version& version, bool is_change, Sink sink) {
   intact_ = intact_ && version.is_intact();
   Entry entry = version.fields();
   entry.value = version.stored();
-  std::optional<PackedValue> packed;
-  if (keyspace_.unwritten_->takes_packed(version)) {
-    const Version::Held& held = version.held();
-    packed = {held.form, static_cast<uint8_t>(held.dictionary), version.value_size(), held.plain_hash, entry.value};
+  std::optional<PackedValue> packed = keyspace_.unwritten_->packed_value_of(version);
+  if (packed) {
+    intact_ = intact_ && !packed->bytes.empty();
   } else if (version.is_packed()) {
     Budget all = Budget::unlimited();
     entry.value = keyspace_.values().read(version, &buffer_, all).value_or(BytesView());
@@ -159,18 +162,17 @@ void Cursor::emit_checkpoints(size_t bytes, Sink sink) {
 bool Cursor::gather(const Version& version, size_t size_hint) {
   const uint64_t digest = version.digest();
   // A piece of an earlier snapshot is valid in this one only if this one has its dictionaries.
-  const bool stays_packed = keyspace_.unwritten_->takes_packed(version);
+  const std::optional<PackedValue> packed = keyspace_.unwritten_->packed_value_of(version);
   uint64_t packing = 0;
   if (is_packed_ && version.is_packed()) {
     const Dictionaries& dictionaries = keyspace_.values().dictionaries();
-    const uint8_t number = stays_packed ? version.held().dictionary : dictionaries.current();
+    const uint8_t number = packed ? packed->dictionary : dictionaries.current();
     packing = 1 + number + (number == Dictionaries::kNone ? 0 : dictionaries.find(number)->hash());
   }
   const uint64_t words[] = {name_, static_cast<uint64_t>(version.mod_revision), digest, packing};
   name_ = xxh3_64({reinterpret_cast<const char*>(words), sizeof(words)}, seed_);
   versions_.push_back(&version);
-  const size_t bytes =
-      kRecordBytes + version.key->size + (stays_packed ? version.stored().size() : version.value_size());
+  const size_t bytes = kRecordBytes + version.key->size + (packed ? packed->bytes.size() : version.value_size());
   bytes_ += bytes;
   return bytes_ >= size_hint || (bytes_ >= size_hint / 4 && digest % (size_hint / 2 + 1) < bytes);
 }

@@ -24,9 +24,20 @@ uint8_t rank_of(Record record, uint8_t rank_of_previous) {
   return std::to_underlying(record == Record::packed_change ? Record::change : record);
 }
 
+void prefetch_keys(BytesView records, const Keyspace& keyspace) {
+  for (Decoder in(records); !in.rest().empty();) {
+    const Record record{in.u8()};
+    const Record rank{rank_of(record, 0)};
+    if (rank != Record::base && rank != Record::change) return;
+    keyspace.prefetch(get_entry(in).key);
+    if (rank != record) get_packing(in, {});
+  }
+}
+
 }  // namespace
 
 Result<> Loader::feed(BytesView records) {
+  if (!visit_) prefetch_keys(records, keyspace_);
   Decoder in(records);
   while (!in.rest().empty()) {
     const uint8_t record = in.u8();
@@ -119,10 +130,10 @@ void Loader::take_version(Decoder& in, bool is_change, bool is_packed) {
       keyspace_.add_version(is_packed ? values.make_version(key, entry, packed) : values.make_version(key, entry, 0));
   if (is_change) keyspace_.add_to_history(version);
   attach_to_lease(*version);
-  if (is_relative(packed.form)) ++without_base_;
+  if (packed.form == Form::delta) ++without_base_;
   const Version* const replaced = version->previous;
-  if (replaced == nullptr || !replaced->is_packed() || !is_relative(replaced->held().form)) return;
-  if (version->is_packable() && entry.version == replaced->put().version + 1) --without_base_;
+  if (replaced == nullptr || !replaced->is_packed() || replaced->held().form != Form::delta) return;
+  if (entry.version == replaced->put().version + 1) --without_base_;
 }
 
 void Loader::take_checkpoint(Decoder& in) {

@@ -44,7 +44,7 @@ class Loader {
   uint8_t last_record_ = 0;
   int64_t last_revision_ = 0;  // in the history
   size_t without_lease_ = 0;   // keys whose newest version names a lease that does not exist
-  size_t without_base_ = 0;    // relative values that no suitable version has followed
+  size_t without_base_ = 0;    // deltas that no suitable version has followed
 };
 
 }  // namespace conclave::keys

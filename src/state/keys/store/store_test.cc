@@ -34,7 +34,7 @@ struct UnwrittenTest : ::testing::Test {
     master.run(CompactRequest{master.keyspace.revision()});
     master.keyspace.sweep(SIZE_MAX);
   }
-  double held_versions() const { return static_cast<double>(master.keyspace.bytes_held_by_snapshot()) / 1190; }
+  double held_versions() const { return static_cast<double>(master.keyspace.bytes_held_by_snapshot()) / 1222; }
 
   Master master;
 };

@@ -6,7 +6,14 @@
 
 namespace conclave::keys {
 
+Unwritten::Unwritten(const Extent& extent, Values& values, Discarded& garbage)
+    : extent_(extent), values_(values), garbage_(garbage) {
+  if (extent.is_packed) values_.before_delta([this](const Version& version) { keep_former_value(version); });
+}
+
 Unwritten::~Unwritten() {
+  values_.before_delta(nullptr);
+  garbage_.take(former_values_);
   garbage_.take(base_, [](Key* key, Discarded&) { free_key(key); });
   garbage_.take(changes_, [](const auto& change, Discarded&) { free_key(change.second); });
 }
@@ -75,8 +82,41 @@ bool Unwritten::retain(uint64_t position, Version* version) {
   return true;
 }
 
+// Otherwise the snapshot would have to compress the value again, which takes several times as long as writing it.
+void Unwritten::keep_former_value(const Version& version) {
+  const Version::Held& held = version.held();
+  if (version.mod_revision > extent_.last_revision || held.next->mod_revision <= extent_.last_revision) return;
+  const bool is_due =
+      is_after_base(version) ? version.mod_revision >= taken_revision_ : next_key_ && version.key->name() >= *next_key_;
+  if (!is_due) return;
+  FormerValue former{static_cast<uint8_t>(held.dictionary), xxh3_64(version.stored()), Bytes(version.stored())};
+  bytes_ += former.memory_bytes();
+  former_values_.emplace(id_of(version), std::move(former));
+}
+
+std::optional<PackedValue> Unwritten::packed_value_of(const Version& version) const {
+  if (!extent_.is_packed || !version.is_packed()) return std::nullopt;
+  const Version::Held& held = version.held();
+  PackedValue value{held.form, static_cast<uint8_t>(held.dictionary), version.value_size(), held.plain_hash,
+                    version.stored()};
+  if (held.form == Form::alone || (held.next != nullptr && held.next->mod_revision <= extent_.last_revision))
+    return value;
+  const auto found = former_values_.find(id_of(version));
+  if (found == former_values_.end()) return held.next == nullptr ? std::optional(value) : std::nullopt;
+  const FormerValue& former = found->second;
+  value.form = Form::alone;
+  value.dictionary = former.dictionary;
+  value.bytes = xxh3_64(former.bytes) == former.check ? BytesView(former.bytes) : BytesView();
+  return value;
+}
+
+void Unwritten::on_written(const Version& version) {
+  if (former_values_.empty()) return;
+  if (const auto former = former_values_.extract(id_of(version))) bytes_ -= former.mapped().memory_bytes();
+}
+
 Key* Unwritten::adopt(Version* version) {
-  if (version->is_packed() && !takes_packed(*version)) values_.unpack_forgotten(*version);
+  if (version->is_packed() && !packed_value_of(*version)) values_.unpack_forgotten(*version);
   if (version->is_packable()) version->held().next = nullptr;
   version->previous = nullptr;
   version->key = make_key(version->key->name());

@@ -1,6 +1,7 @@
 // The versions that a running snapshot has yet to write: first the base in the order of keys, and then the history.
 // The sweep continues meanwhile, and offers each version that it drops to retain(). So a snapshot holds no version that
-// it has written already, and none that is newer than itself. Pure.
+// it has written already, and none that is newer than itself. If a version becomes a delta against such a newer
+// one, the snapshot also keeps its former compressed value. Pure.
 #pragma once
 
 #include <cstdint>
@@ -31,8 +32,7 @@ class Unwritten {
   using Take = absl::FunctionRef<bool(const Version&)>;
 
   // `garbage` gets the versions that are still retained at the end.
-  Unwritten(const Extent& extent, Values& values, Discarded& garbage)
-      : extent_(extent), values_(values), garbage_(garbage) {}
+  Unwritten(const Extent& extent, Values& values, Discarded& garbage);
   ~Unwritten();
   Unwritten(const Unwritten&) = delete;
   Unwritten& operator=(const Unwritten&) = delete;
@@ -53,19 +53,25 @@ class Unwritten {
     return !swept_.empty() && version.mod_revision >= swept_.front()->mod_revision;
   }
 
-  // Whether the snapshot can take the compressed value of the version as it is. A base may be too new for that.
-  bool takes_packed(const Version& version) const {
-    if (!extent_.is_packed || !version.is_packed()) return false;
-    const Version::Held& held = version.held();
-    return !is_relative(held.form) || held.next == nullptr || held.next->mod_revision <= extent_.last_revision;
-  }
+  // Returns the compressed value that the snapshot can take for this version, if there is one. It is valid until
+  // on_written(). The bytes are empty if they are damaged.
+  std::optional<PackedValue> packed_value_of(const Version& version) const;
+  void on_written(const Version& version);
 
   uint64_t retained_bytes() const { return bytes_ + swept_.size() * sizeof(void*); }
 
  private:
+  struct FormerValue {
+    uint8_t dictionary;
+    uint64_t check;
+    Bytes bytes;
+    uint64_t memory_bytes() const { return sizeof(VersionId) + sizeof(FormerValue) + bytes.size(); }
+  };
+
   bool is_after_base(const Version& version) const {
     return version.mod_revision > extent_.base_revision || version.place > (Version::kImported | extent_.imports);
   }
+  void keep_former_value(const Version& version);
   Key* adopt(Version* version);
   void release(Key* retained);
 
@@ -83,6 +89,7 @@ class Unwritten {
   // Each retained version has a key of its own, because the sweep may free the original.
   Index base_;
   absl::btree_multimap<int64_t, Key*> changes_;  // by revision
+  absl::btree_map<VersionId, FormerValue> former_values_;
   uint64_t bytes_ = 0;
 };
 

@@ -17,6 +17,7 @@ bool Packer::pack_some(Keyspace& keyspace, const Conditions& now, Budget& budget
   if (std::abs(now.now_ms - marked_ms_) >= now.options.cold_after.ms()) {
     marked_ms_ = now.now_ms;
     cold_ = std::exchange(marked_, values.end_of_queue());
+    values.clear_cache();
     if (!keyspace.unwritten_) values.drop_unused_dictionaries();
     // The next dictionary may be worse, so a replica without room keeps the ones that it has.
     const bool must_renew = has_room && values.dictionaries().expire(now.now_ms, now.options.dictionary_life);
@@ -53,6 +54,12 @@ bool Packer::keep_up(Keyspace& keyspace, Budget& budget) {
   if (backlog <= backlog_bytes_max_) owed_ = 0;
   backlog_seen_ = backlog;
   return owed_ == 0;
+}
+
+void Packer::postpone(const Keyspace& keyspace, uint64_t state_bytes, uint64_t state_bytes_max) {
+  const uint64_t others = state_bytes - std::min(state_bytes, keyspace.values_.figures().backlog_bytes);
+  const uint64_t comfortable = state_bytes_max / 4 * 3;
+  backlog_bytes_max_ = std::min(comfortable - std::min(comfortable, others), state_bytes_max / 8);
 }
 
 bool Packer::pack_to_fit(Keyspace& keyspace, uint64_t bytes_max) {

@@ -29,11 +29,14 @@ class Packer {
   bool pack_some(Keyspace& keyspace, const Conditions& now, Budget& budget);
   // Call it before each fact, until it returns true.
   bool keep_up(Keyspace& keyspace, Budget& budget);
+  // Lets the backlog take spare memory until the next pack_some(), so that a replica which replays its log is back
+  // sooner. The values count as history once they are replaced, which must not get puts refused (room_in).
+  void postpone(const Keyspace& keyspace, uint64_t state_bytes, uint64_t state_bytes_max);
   // Compresses values until the keyspace is comfortably below the limit. Returns false if it remains above it.
   static bool pack_to_fit(Keyspace& keyspace, uint64_t bytes_max);
 
  private:
-  uint64_t backlog_bytes_max_ = 4 << 20;  // This default is for replays and restores, which have no background job.
+  uint64_t backlog_bytes_max_ = 4 << 20;  // This default is for restores, which have no background job.
   // A loaded snapshot can have a far larger backlog. A fact does not wait for all of that, but for twice what the
   // previous one has added.
   std::optional<uint64_t> backlog_seen_;

@@ -91,7 +91,7 @@ TEST(PackerTest, OldVersionsAreRelativeInChainsOfBoundedLength) {
     for (int64_t version = 1; version <= 20; ++version) {
       const bool is_alone = version % chain == 0 || version == 20;
       const Version::Held& held = store.held("a", version + 1);
-      EXPECT_EQ(held.form, is_alone ? Form::alone : version % 2 == 0 ? Form::patch : Form::delta) << version;
+      EXPECT_EQ(held.form, is_alone ? Form::alone : Form::delta) << version;
       EXPECT_TRUE(is_alone || held.size < 50 + bytes / 1000) << held.size;
       EXPECT_TRUE(store.value("a", version + 1) == document(1, 2, static_cast<uint64_t>(version), bytes));
     }
@@ -107,16 +107,47 @@ TEST(PackerTest, RandomAndSmallValuesStayPlain) {
   store.run(txn(put("small", Bytes(400, 'x'))));
   store.settle();
   EXPECT_EQ(store.keyspace.values().figures().packed_plain_bytes, 0U);
-  EXPECT_EQ(store.keyspace.memory_bytes(), store.keyspace.plain_bytes() + 7 * sizeof(Version::Held));
+  EXPECT_EQ(store.keyspace.memory_bytes(), store.keyspace.plain_bytes() + sizeof(Version::Held));
 }
 
-TEST(PackerTest, AValueThatBeginsLikeAZstdDictionaryIsAnOrdinaryBase) {
+TEST(PackerTest, OnlyTheFirstReadOfAHotValueDecompressesIt) {
   Store store;
-  const Bytes magic = "\x37\xa4\x30\xec";
-  for (const uint64_t edition : {0U, 2U}) store.run(txn(put("a", magic + document(1, 2, edition, 2000))));
+  store.fill(1, 2);
+  for (const bool is_first : {true, false}) {
+    for (const uint64_t name : {0U, 1U}) {
+      Budget budget(0);
+      const Version& version = *store.keyspace.find(fmt::format("1/{}", name));
+      EXPECT_EQ(store.keyspace.copy_of(version, budget, Need::cached_value).value, document(1, 1000 + name, 0, 2000));
+      EXPECT_EQ(budget.left() < 0, is_first);
+    }
+  }
+}
+
+TEST(PackerTest, ASnapshotKeepsTheValuesWhoseNewBaseItLacks) {
+  Store store;
+  store.fill(1, 100);
+  const Bytes expected = snapshot_of(store.keyspace);
+  Cursor cursor(store.keyspace, Measure::packed);
+  for (uint64_t i = 0; i < 100; ++i) store.run(txn(put(fmt::format("1/{}", i), document(1, 1000 + i, 1, 2000))));
   store.settle();
-  EXPECT_EQ(store.held("a", 2).form, Form::delta);
-  EXPECT_EQ(store.value("a", 2), magic + document(1, 2, 0, 2000));
+  EXPECT_GT(store.keyspace.bytes_held_by_snapshot(), 100 * 100U);
+  Bytes bytes;
+  while (cursor.next(100, &bytes)) continue;
+  EXPECT_TRUE(bytes == expected);
+  EXPECT_EQ(store.keyspace.bytes_held_by_snapshot(), 0U);
+}
+
+TEST(PackerTest, AReplayPostponesCompressionAsFarAsMemoryAllows) {
+  for (const auto& [other_bytes, backlog] : {std::pair(0U, 200'000U), std::pair(1'200'000U, 0U)}) {
+    Store store;
+    Budget all = Budget::unlimited();
+    for (uint64_t i = 0; i < 200; ++i) {
+      store.packer.postpone(store.keyspace, store.keyspace.memory_bytes() + other_bytes, 1'600'000);
+      store.packer.keep_up(store.keyspace, all);
+      store.run(txn(put(std::to_string(i), document(1, i, 0, 2000))));
+    }
+    EXPECT_NEAR(static_cast<double>(store.backlog()), backlog, 5000);
+  }
 }
 
 TEST(PackerTest, AnotherWorkloadGetsItsOwnDictionary) {
@@ -177,7 +208,7 @@ TEST(PackerTest, TheSizeOfAValueRevealsNothingThatItsWriterCannotRead) {
     store.enable_users();
     for (const uint64_t edition : {0U, 1U}) store.run(txn(put("a", document(1, 2, edition, 2000))));
     store.settle();
-    EXPECT_EQ(store.held("a", 2).form, access == Access::write ? Form::alone : Form::patch);
+    EXPECT_EQ(store.held("a", 2).form, access == Access::write ? Form::alone : Form::delta);
   }
 }
 
