@@ -3,7 +3,7 @@
 #include <array>
 
 #include "input.h"
-#include "state/keys/testing/documents.h"
+#include "state/keys/packing/documents.h"
 #include "state/keys/testing/master.h"
 #include "state/keys/upkeep/packer.h"
 #include "state/keys/upkeep/scrub.h"

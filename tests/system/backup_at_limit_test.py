@@ -24,8 +24,9 @@ DEADLINE_S = 600
 
 
 def fill(cell):
-    """Puts keys of 5 kB, of which a twelfth is random, until a put is refused."""
-    puts = (message(key_1=b"/pods/%08d" % number, value_2=os.urandom(400).ljust(5000)) for number in itertools.count())
+    """Puts keys of 5 kB, until a put is refused. Each value repeats 400 random bytes, so that a replica holds it
+    uncompressed, and its snapshot is far smaller than its memory."""
+    puts = (message(key_1=b"/pods/%08d" % number, value_2=os.urandom(400) * 13) for number in itertools.count())
     with contextlib.closing(Client(cell.api().port)) as client:
         for code, text in client.attempts(PUT, puts, 200):
             if code != 0:

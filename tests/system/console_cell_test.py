@@ -5,6 +5,7 @@ Prints the cases and `N passed, M failed`.
 """
 import base64
 import json
+import os
 import signal
 import ssl
 import subprocess
@@ -268,7 +269,8 @@ def full_history():
         cell.wait_open()
         page = cell.page(1)
         wait_for(lambda: page.get("/v1/cell")["verdict"]["ok"], SOON_S, "a healthy cell", 0.2)
-        wait_for(lambda: "code" in cell.api().answer("kv/put", key=b"key", value=bytes(700_000)), SOON_S, "a refusal")
+        wait_for(lambda: "code" in cell.api().answer("kv/put", key=b"key", value=os.urandom(700_000)), SOON_S,
+                 "a refusal")
 
         def run(command):
             return subprocess.run([cell.binary, command, "--servers", cell.hosts()], capture_output=True, text=True)

@@ -48,7 +48,7 @@ def start_cells(stack: contextlib.ExitStack) -> dict[str, KeysCell]:
     for replica in cells["slow"].replicas.values():
         (replica.directory / "slow").touch()
     for size in (100_000, 3000, 0):
-        while "code" not in cells["full"].api().answer("kv/put", key=os.urandom(8), value=bytes(size)):
+        while "code" not in cells["full"].api().answer("kv/put", key=os.urandom(8), value=os.urandom(size)):
             pass
     return cells
 

@@ -259,9 +259,12 @@ def too_little_room() -> None:
             cell.start()
             cell.wait_open()
             for number in range(5):
-                source.put(b"/large/%d" % number, bytes(1 << 20))
+                source.put(b"/large/%d" % number, random.Random(number).randbytes(1 << 20))
+                source.put(b"/compressible/%d" % number, bytes(1 << 20))
             imported(source.url, cell, "--dry-run", says="but the cell has room for", code=1)
             imported(source.url, cell, "--dry-run", "--prefix", "/large/1", says="would import 1 key")
+            imported(source.url, cell, "--dry-run", "--prefix", "/compressible/", says="would import 5 keys")
+            imported(source.url, cell, "--prefix", "/compressible/", says="5 keys")
 
 
 def short_leases() -> None:

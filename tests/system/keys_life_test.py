@@ -249,15 +249,18 @@ def full_memory() -> None:
         cell.start()
         api = cell.api()
         api.put(b"spare")
-        refusal = wait_for(lambda: api.answer("kv/put", key=b"hot", value=bytes(200_000)).get("message"), DEADLINE_S,
-                           "a put is refused", 0)
+
+        def put_hot() -> Json:
+            return api.answer("kv/put", key=b"hot", value=os.urandom(200_000))
+
+        refusal = wait_for(lambda: put_hot().get("message"), DEADLINE_S, "a put is refused", 0)
         expect(refusal == "etcdserver: mvcc: database space exceeded", refusal)
         expect(api.call("kv/deleterange", key=b"spare")["deleted"] == "1", "nothing is deleted")
         write_node(cell, "/beside")
-        wait_for(lambda: "code" not in api.answer("kv/put", key=b"hot", value=bytes(200_000)), DEADLINE_S, "puts go on")
+        wait_for(lambda: "code" not in put_hot(), DEADLINE_S, "puts go on")
 
         count = 0  # of keys that stay, so that the alarm does until they are deleted
-        while "code" not in api.answer("kv/put", key=b"%d" % count, value=bytes(200_000)):
+        while "code" not in api.answer("kv/put", key=b"%d" % count, value=os.urandom(200_000)):
             count += 1
             expect(count < 50, "10 MB are within a limit of 8 MiB")
         expect([alarm["alarm"] for alarm in api.call("maintenance/alarm")["alarms"]] == ["NOSPACE"], "no alarm")

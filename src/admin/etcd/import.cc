@@ -6,6 +6,7 @@
 
 #include "admin/backup/progress.h"
 #include "admin/etcd/leases.h"
+#include "admin/etcd/memory_estimate.h"
 #include "admin/etcd/pages.h"
 #include "admin/etcd/users.h"
 #include "base/checksum.h"
@@ -88,6 +89,7 @@ class Import {
   std::optional<api::ImportStepResponse> room_;  // It is empty if the cell's release cannot close it for an import.
   std::vector<uint64_t> digests_;                // of the copied keys, in their order
   uint64_t bytes_ = 0;
+  MemoryEstimate estimate_;                   // of a dry run
   size_t fitting_bytes_ = kBatchBytes;        // the cell accepts a key and a value of this size
   std::map<int64_t, int64_t> keys_by_lease_;  // copied or not
 };
@@ -230,8 +232,7 @@ std::string_view advice_on_room(const std::optional<api::ImportStepResponse>& ro
 }
 
 Outcome<> Import::check_room() {
-  const uint64_t of_each_key = keys::key_bytes(0) + keys::version_bytes(0) + keys::kDeletionBytes;
-  const uint64_t needed = bytes_ + digests_.size() * of_each_key;
+  const uint64_t needed = estimate_.bytes();
   if (!room_ || needed <= room_->bytes_max) return {};
   return end_with(Exit::failed, fmt::format("the keys need {} bytes, but the cell has room for {}: {}", needed,
                                             room_->bytes_max, advice_on_room(room_)));
@@ -322,6 +323,8 @@ Outcome<> Import::copy_page(std::vector<keys::KeyValue>& kvs) {
     }
     batch_bytes += bytes + kFieldBytes;
     bytes_ += bytes;
+    if (options_.dry_run && room_)
+      estimate_.add(kv, room_->counts_compressed ? keys::Measure::packed : keys::Measure::plain);
     digests_.push_back(digest_of(kv));
     batch.push_back(std::move(kv));
   }

@@ -2,7 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "replica/testing/cell.h"
-#include "state/keys/testing/documents.h"
+#include "state/keys/packing/documents.h"
 #include "state/keys/testing/master.h"
 
 namespace conclave::replica::compression_test {
@@ -20,7 +20,7 @@ keys::Code ask(TestCell& cell, keys::Request::Body body) {
 uint64_t fill(TestCell& cell, uint64_t* count) {
   EXPECT_EQ(ask(cell, keys::AnnounceRequest{1, "http://a:1"}), keys::Code::ok);
   for (;; ++*count) {
-    const Bytes value = keys::testing::document(1, *count, 0, 2000);
+    const Bytes value = keys::document(1, *count, 0, 2000);
     if (ask(cell, keys::testing::txn(keys::testing::put(std::to_string(*count), value))) != keys::Code::ok) break;
     cell.world.run_for(Duration::millis(40));
   }

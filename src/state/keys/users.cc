@@ -237,21 +237,6 @@ bool Users::permits(const Caller& caller, Access access, Span span) const {
   return parts.covers(span);
 }
 
-bool Users::all_writers_read(BytesView key, Budget& budget) const {
-  const auto may_write = [this](const std::string& role) { return role != kRoot && !indexes_.at(role).write.empty(); };
-  return !enabled_ || std::ranges::all_of(users_, [&](const auto& named) {
-    const auto& [name, user] = named;
-    budget.spend((1 + user.roles.size()) * cost::kItem);
-    return std::ranges::none_of(user.roles, may_write) || permits({.user = name}, Access::read, {key, {}});
-  });
-}
-
-bool Users::has_write_only_permission() const {
-  return enabled_ && std::ranges::any_of(roles_, [](const auto& named) {
-           return std::ranges::contains(named.second, Access::write, &Permission::access);
-         });
-}
-
 void Users::index_role(const std::string& name) {
   if (const auto old = indexes_.extract(name)) index_bytes_ -= old.mapped().memory_bytes;
   const auto found = roles_.find(name);

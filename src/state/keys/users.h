@@ -16,7 +16,6 @@
 #include <vector>
 
 #include "base/codec/codec.h"
-#include "base/work/budget.h"
 #include "state/keys/code.h"
 #include "state/keys/span.h"
 
@@ -95,11 +94,6 @@ class Users {
   // REQUIRES of both: the caller is admitted. `access`: read or write.
   bool is_root(const Caller& caller) const;
   bool permits(const Caller& caller, Access access, Span span) const;
-
-  // Whether every user who may write anything may also read this key.
-  bool all_writers_read(BytesView key, Budget& budget) const;
-  // Whether a role lets its users write keys without reading them.
-  bool has_write_only_permission() const;
 
   // It is a hash of everything, as replicas of all releases compute it. With many users or roles, it is therefore
   // computed when it is asked for, and not after each change.

@@ -190,6 +190,7 @@ struct ImportStepResponse {
   Header header;
   uint64_t bytes_max = 0;  // that the keyspace may take
   bool is_limited_by_disk = false;
+  bool counts_compressed = false;  // The limit applies to the compressed size.
 };
 
 // --- users and roles

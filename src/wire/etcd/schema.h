@@ -166,6 +166,7 @@ void fields(MemberRequest& m, auto& f) { f(1, "ID", m.id); f(2, "peerURLs", Text
 void fields(ImportStepRequest& m, auto& f) { f(1, "step", m.step); }
 void fields(ImportStepResponse& m, auto& f) {
   f(1, "header", m.header); f(2, "bytes_max", m.bytes_max); f(3, "is_limited_by_disk", m.is_limited_by_disk);
+  f(4, "counts_compressed", m.counts_compressed);
 }
 void fields(StatusResponse& m, auto& f) {
   f(1, "header", m.header); f(2, "version", Text{m.version}); f(3, "dbSize", m.db_size); f(4, "leader", m.leader);

@@ -152,8 +152,8 @@ void ClusterCalls::import_step(const CallPtr& call, const api::ImportStepRequest
     const Context& context = cell_.context();
     const uint64_t limit = context.state_bytes_max();
     const uint64_t of_tree = context.replica.state().memory_bytes() - cell_.keyspace().memory_bytes();
-    call->reply(
-        api::ImportStepResponse{cell_.header(), limit - std::min(limit, of_tree), context.is_limited_by_disk()});
+    call->reply(api::ImportStepResponse{cell_.header(), limit - std::min(limit, of_tree), context.is_limited_by_disk(),
+                                        context.replica.state().measure() == keys::Measure::packed});
   };
   if (request.step != api::ImportStep::begin && request.step != api::ImportStep::end) return reply();
   const keys::AnnounceRequest closure{

@@ -5,7 +5,7 @@
 #include <tuple>
 
 #include "base/checksum.h"
-#include "state/keys/testing/documents.h"
+#include "state/keys/packing/documents.h"
 
 namespace conclave::sim::etcd {
 
@@ -48,7 +48,7 @@ keys::PutRequest Requests::put(const std::vector<int64_t>& leases) {
   if (!put.ignore_value && one_in(3)) put.value.append(static_cast<size_t>(below(plan_.data_bytes_max + 1)), 'x');
   if (!put.ignore_value && plan_.documents_cold_after > Duration{0} && !one_in(8)) {
     const uint64_t name = xxh3_64(put.key), edition = static_cast<uint64_t>(unique_number());
-    put.value = keys::testing::document(/*kind=*/name % 2, name, edition, 400 + 200 * (name % 3));
+    put.value = keys::document(/*kind=*/name % 2, name, edition, 400 + 200 * (name % 3));
   }
   if (!put.ignore_lease && !leases.empty() && one_in(2)) put.lease = leases[random_.below(leases.size())];
   return put;

@@ -4,7 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "base/random.h"
-#include "state/keys/testing/documents.h"
+#include "state/keys/packing/documents.h"
 
 namespace conclave::keys {
 namespace delta_test {
@@ -13,7 +13,7 @@ TEST(DeltaTest, EachEditCostsAFewBytes) {
   DeltaEncoder encoder;
   for (uint64_t seed = 0; seed < 500; ++seed) {
     Random random(seed);
-    const Bytes base = testing::document(seed, ~seed, 0, random.between(100, 5000));
+    const Bytes base = document(seed, ~seed, 0, random.between(100, 5000));
     Bytes value = base, decoded;
     const uint64_t edits = random.below(6);
     for (uint64_t edit = 0; edit < edits; ++edit) {
@@ -32,7 +32,7 @@ TEST(DeltaTest, EachEditCostsAFewBytes) {
 }
 
 TEST(DeltaTest, UnrelatedValuesHaveNone) {
-  EXPECT_FALSE(DeltaEncoder().encode(testing::document(1, 2, 0, 1000), testing::document(3, 4, 0, 1000), 500));
+  EXPECT_FALSE(DeltaEncoder().encode(document(1, 2, 0, 1000), document(3, 4, 0, 1000), 500));
 }
 
 TEST(DeltaTest, ACopyMustLieWithinTheBaseAndTheValue) {

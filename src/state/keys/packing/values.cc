@@ -158,7 +158,7 @@ void Values::clear(Discarded& discarded) {
   dictionaries_ = {};
   clear_cache();
   figures_ = {};
-  users_revision_ = 0;
+  secrecy_ = {};
 }
 
 // --- reading
@@ -205,7 +205,7 @@ void Values::pack_next(Budget& budget) {
   ++first_queued_;
   budget.spend(cost::kItem);
   if (version == nullptr) return;
-  follow_users(budget);
+  if (secrecy_.follow(users_, budget)) dictionaries_.start_over();
   count(*version, -1);
   version->held().form = Form::plain;
   count(*version, 1);
@@ -213,19 +213,21 @@ void Values::pack_next(Budget& budget) {
   if (version->previous != nullptr && version->previous->is_packable()) pack_against_next(*version->previous, budget);
   if (pack_against_next(*version, budget)) return;
   const BytesView value = version->stored();
-  const auto packed = pack_alone(value, version->held().plain_hash, budget);
+  const auto packed = pack_alone(*version, value, budget);
   if (!packed) return;
   const bool is_sample =
-      dictionaries_.wants_sample(value.size()) && users_.all_writers_read(version->key->name(), budget);
+      dictionaries_.wants_sample(value.size()) && secrecy_.is_shared(users_, version->key->name(), budget);
   if (is_sample) buffers_[0] = value;
   repack(*version, packed->form, packed->bytes, packed->dictionary);
   if (is_sample) dictionaries_.add_sample(buffers_[0], sample_bytes_, compressor_, budget);
 }
 
-std::optional<PackedValue> Values::pack_alone(BytesView value, uint64_t hash, Budget& budget) const {
+std::optional<PackedValue> Values::pack_alone(const Version& version, BytesView value, Budget& budget) const {
   if (value.size() < kZstdBytesMin) return std::nullopt;
   budget.spend(cost_of_compression(value.size()));
-  const uint8_t number = users_revision_ == users_.revision() || !users_.enabled() ? dictionaries_.current() : 0;
+  const uint64_t hash = version.held().plain_hash;
+  const bool is_shared = secrecy_.is_shared(users_, version.key->name(), budget);
+  const uint8_t number = is_shared ? dictionaries_.current() : Dictionaries::kNone;
   const auto bytes = compressor_.compress(value, dictionaries_.find(number), value.size() - value.size() / 8);
   if (!bytes || xxh3_64(value) != hash) return std::nullopt;
   return PackedValue{.dictionary = number, .plain_size = value.size(), .plain_hash = hash, .bytes = *bytes};
@@ -237,7 +239,7 @@ bool Values::pack_against_next(Version& version, Budget& budget) {
   held.has_tried_next = true;
   const size_t size = version.value_size();
   const bool ends_chain = version.put().version % (size > kLargeBytes ? kLargeChainMax : kChainMax) == 0;
-  if (ends_chain || !held.next->is_packable() || !may_use_bases_) return false;
+  if (ends_chain || !held.next->is_packable() || !secrecy_.allows_deltas()) return false;
   const Version& next =
       CONCLAVE_PLANT(delta_against_newest) && version.key->newest->is_packable() ? *version.key->newest : *held.next;
   const auto value = read(version, buffers_.data(), budget), base = read(next, &buffers_[1], budget);
@@ -252,14 +254,6 @@ bool Values::pack_against_next(Version& version, Budget& budget) {
   if (before_delta_ && version.is_packed()) before_delta_(version);
   repack(version, Form::delta, *bytes);
   return true;
-}
-
-// V3. A dictionary was trained on what all writers could read at the time.
-void Values::follow_users(Budget& budget) {
-  if (std::exchange(users_revision_, users_.revision()) == users_.revision()) return;
-  budget.spend(users_.bytes());
-  may_use_bases_ = !users_.has_write_only_permission();
-  if (users_.enabled()) dictionaries_.start_over();
 }
 
 void Values::renew(Version& version, Budget& budget) {

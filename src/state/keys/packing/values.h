@@ -8,7 +8,6 @@
 //   V1  A delta is based on the next version of its key. The sweep frees the oldest versions first, so a base
 //       outlives the values that need it.
 //   V2  No version whose number is a multiple of kChainMax is a delta, which bounds the cost of a read.
-//   V3  The size of a value depends on no data that its writer is forbidden to read. Clients can see the sum of sizes.
 #pragma once
 
 #include <array>
@@ -25,6 +24,7 @@
 #include "state/keys/packing/delta.h"
 #include "state/keys/packing/dictionaries.h"
 #include "state/keys/packing/options.h"
+#include "state/keys/packing/secrecy.h"
 #include "state/keys/users.h"
 #include "state/keys/version.h"
 
@@ -87,8 +87,9 @@ class Values {
   // The same for a value that is likely to be read again soon.
   std::optional<BytesView> read_cached(const Version& version, Bytes* buffer, Budget& budget) const;
   void clear_cache() const;
-  // Compresses a value without keeping the result, which is valid until the next call of this object.
-  std::optional<PackedValue> pack_alone(BytesView value, uint64_t hash, Budget& budget) const;
+  // Compresses the plain value of a version without keeping the result, which is valid until the next call of this
+  // object.
+  std::optional<PackedValue> pack_alone(const Version& version, BytesView value, Budget& budget) const;
 
   // The queue has positions that only grow.
   uint64_t end_of_queue() const { return first_queued_ + queue_.size(); }
@@ -115,7 +116,6 @@ class Values {
   void repack(Version& version, Form form, BytesView bytes, uint8_t dictionary = Dictionaries::kNone);
   Version*& place_in_queue(const Version& version);
   bool pack_against_next(Version& version, Budget& budget);
-  void follow_users(Budget& budget);
 
   const Users& users_;
   ValueBlocks blocks_;
@@ -131,8 +131,7 @@ class Values {
   mutable absl::flat_hash_map<VersionId, Bytes> cache_;
   mutable size_t cache_bytes_ = 0;
   std::function<void(const Version&)> before_delta_;
-  uint64_t users_revision_ = 0;
-  bool may_use_bases_ = true;
+  Secrecy secrecy_;
 };
 
 }  // namespace conclave::keys

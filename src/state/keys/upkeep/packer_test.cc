@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 #include <map>
 
-#include "state/keys/testing/documents.h"
+#include "state/keys/packing/documents.h"
 #include "state/keys/testing/master.h"
 #include "state/keys/upkeep/scrub.h"
 
@@ -38,7 +38,7 @@ struct Store : Master {
   }
   void fill(uint64_t kind, int count, const std::string& prefix = "") {
     for (int i = 0; i < count; ++i) {
-      const auto name = static_cast<uint64_t>(1000 + i);
+      const uint64_t name = 1000 + static_cast<uint64_t>(i);
       run(txn(put(fmt::format("{}{}/{}", prefix, kind, i), document(kind, name, 0, 2000))));
     }
     settle();
@@ -201,6 +201,17 @@ TEST(PackerTest, TheSizeOfAValueRevealsNothingThatItsWriterCannotRead) {
   for (const Permission& harmless : {Permission{Access::read, "eve", ""}, Permission{Access::read_write, "a", "z"}}) {
     EXPECT_LT(2 * size_of_guess(1, true, harmless), size_of_guess(2, true, harmless));
   }
+
+  const auto size_of_secret = [](uint64_t guess) {
+    Store store;
+    store.add_user("eve", {.access = Access::read_write, .key = "eve/", .range_end = "eve0"});
+    store.enable_users();
+    store.fill(guess, 100, "eve/");
+    store.run(txn(put("secret", document(1, 5, 0, 2000))));
+    store.settle();
+    return store.held("secret").size;
+  };
+  EXPECT_EQ(size_of_secret(1), size_of_secret(2));
 
   for (const Access access : {Access::write, Access::read_write}) {
     Store store;

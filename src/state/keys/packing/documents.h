@@ -8,7 +8,7 @@
 #include "base/bytes.h"
 #include "base/random.h"
 
-namespace conclave::keys::testing {
+namespace conclave::keys {
 
 // Documents of one `kind` share most of their text, which only a dictionary can exploit. Those with the same `name`
 // differ in one line, whose length changes with every second `edition`. The result has at least `bytes`.
@@ -21,4 +21,4 @@ inline Bytes document(uint64_t kind, uint64_t name, uint64_t edition, size_t byt
   return text;
 }
 
-}  // namespace conclave::keys::testing
+}  // namespace conclave::keys
