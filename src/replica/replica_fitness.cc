@@ -18,8 +18,7 @@ Options Replica::with_disk_limits(Options options) {
     const size_t limit = memory.state_limit();
     if (!requests_.leads()) return limit;
     // The state must also fit into the replica that compresses it least.
-    return std::min<size_t>(limit - std::min<size_t>(limit / 2, progress_.keyspace_excess()),
-                            progress_.state_bytes_max());
+    return std::min<size_t>(limit - std::min<size_t>(limit, progress_.keyspace_excess()), progress_.state_bytes_max());
   };
   options.evaluator.on_limit = [this, memory](std::string_view tenant) {
     if (tenant.empty() && progress_.state_bytes_max() < memory.state_limit()) return progress_.note_refused_write();

@@ -153,6 +153,20 @@ std::optional<std::string> Rollback::objection() const {
   if (replica_.state().node_count() > state::Service().node_count()) {
     return "the cell has ZooKeeper nodes, which etcd cannot hold: delete them";
   }
+  // etcd stores the values uncompressed. The cell's memory limit stands for its quota.
+  const keys::Sizes plain = keyspace.sizes(keys::Measure::plain);
+  const uint64_t bytes = plain.total - plain.history + std::min(plain.history, kHistoryBytesMax);
+  const uint64_t quota = world_.executor.memory().limits().state;
+  if (quota != 0 && bytes > quota + quota / 10) {
+    return fmt::format(
+        "the keys take {} MiB uncompressed, more than the quota of {} MiB: raise --quota-backend-bytes on all members, "
+        "or delete keys",
+        (bytes >> 20) + 1, quota >> 20);
+  }
+  if (const uint64_t free = world_.files.free_bytes().value_or(UINT64_MAX); free < bytes) {
+    return fmt::format("etcd's database needs {} MiB, but this disk has {} MiB free: add disk space on all members",
+                       (bytes >> 20) + 1, free >> 20);
+  }
   return std::nullopt;
 }
 

@@ -151,7 +151,7 @@ class Keyspace {
   // The memory of compacted versions that the running snapshot has yet to write. It is not part of memory_bytes().
   uint64_t bytes_held_by_snapshot() const { return unwritten_ ? unwritten_->retained_bytes() : 0; }
   // The lowest revision at which a compaction leaves at most so much history, or revision(). For Measure::packed, it
-  // assumes that all of the history is compressed equally well.
+  // is an estimate.
   int64_t compaction_for(uint64_t history_bytes, Measure measure) const;
   size_t history_length() const { return end_of_changes() - first_kept_; }
 
@@ -248,6 +248,8 @@ class Keyspace {
   }
   bool can_sweep_history() const { return swept_ < first_kept_ && (pins_->empty() || swept_ < *pins_->begin()); }
   uint64_t compacted_bytes_from(uint64_t position) const;
+  // The position before which about this share of the history's memory lies. REQUIRES: there is a history.
+  uint64_t position_after_share(double share) const;
   // About how much of the history belongs to deleted keys, and was in use before they were deleted.
   uint64_t deleted_bytes() const;
   // The memory of some history, at the average compression of all changes that the sweep has not freed.

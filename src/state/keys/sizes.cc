@@ -3,7 +3,8 @@
 #include "state/keys/sizes.h"
 
 #include <algorithm>
-#include <iterator>
+#include <cmath>
+#include <vector>
 
 #include "state/keys/keyspace.h"
 
@@ -53,14 +54,41 @@ uint64_t Keyspace::settled_bytes() const {
   return minus(memory_bytes(), static_cast<int64_t>(compacted_bytes_from(swept_) + values_.figures().backlog_bytes));
 }
 
+// One part of the history may compress far better than another, so this weighs samples from all of it.
+uint64_t Keyspace::position_after_share(double share) const {
+  constexpr uint64_t kSamplesMax = 2048;
+  const uint64_t length = history_length(), count = std::min(length, kSamplesMax);
+  std::vector<double> sums{0};
+  for (uint64_t sample = 0; sample < count; ++sample) {
+    // The varying offset keeps a periodic workload from being sampled in one phase.
+    const uint64_t position = first_kept_ + (sample * length + sample * 1237 % count * length / count) / count;
+    const Version* const replaced = change(position).previous;
+    const uint64_t plain = totals_at(position + 1).bytes - totals_at(position).bytes;
+    const uint64_t saved = replaced == nullptr ? 0 : version_bytes(*replaced) - keys::memory_bytes(*replaced);
+    sums.push_back(sums.back() + static_cast<double>(plain - saved));
+  }
+  const double wanted = share * sums.back();
+  const auto after = std::ranges::lower_bound(sums.begin() + 1, sums.end() - 1, wanted);
+  const double samples = static_cast<double>(after - sums.begin()) - (*after - wanted) / (*after - *(after - 1));
+  const auto changes =
+      static_cast<uint64_t>(std::ceil(samples * static_cast<double>(length) / static_cast<double>(count)));
+  return first_kept_ + std::clamp<uint64_t>(changes, 1, length);
+}
+
 int64_t Keyspace::compaction_for(uint64_t history_bytes, Measure measure) const {
   const uint64_t now = sizes(measure).history;
   if (now <= history_bytes) return compacted_;
-  const uint64_t plain_now = sizes(Measure::plain).history;
-  const uint64_t plain_bytes = std::min(scaled(history_bytes, plain_now, now), plain_now - 1);
-  const auto first = std::ranges::partition_point(
-      history_, [&](const Change& change) { return totals_.bytes - change.before.bytes > plain_bytes; });
-  return std::min(std::prev(first)->version->mod_revision + 1, revision_);
+  uint64_t first_kept = 0;
+  if (measure == Measure::plain || values_.figures().packed_plain_bytes == 0) {
+    const uint64_t plain_now = sizes(Measure::plain).history;
+    const uint64_t plain_bytes = std::min(scaled(history_bytes, plain_now, now), plain_now - 1);
+    const auto is_too_early = [&](const Change& change) { return totals_.bytes - change.before.bytes > plain_bytes; };
+    first_kept =
+        swept_ + static_cast<uint64_t>(std::ranges::partition_point(history_, is_too_early) - history_.begin());
+  } else {
+    first_kept = position_after_share(static_cast<double>(now - history_bytes) / static_cast<double>(now));
+  }
+  return std::min(change(first_kept - 1).mod_revision + 1, revision_);
 }
 
 }  // namespace conclave::keys

@@ -24,8 +24,9 @@ TEST(DeltaTest, EachEditCostsAFewBytes) {
         value.replace(at, random.below(20), random.below(10), '#');
       }
     }
-    const auto delta = encoder.encode(value, base, 4 + 100 * edits);
+    const auto delta = encoder.encode(value, base, 1000);
     ASSERT_TRUE(delta) << seed;
+    ASSERT_LE(delta->size(), 4 + 60 * edits) << seed;
     ASSERT_TRUE(apply_delta(*delta, base, value.size(), &decoded));
     ASSERT_EQ(decoded, value);
   }

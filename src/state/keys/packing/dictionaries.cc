@@ -7,104 +7,77 @@
 #include "base/probe.h"
 
 namespace conclave::keys {
-namespace {
-
-constexpr size_t kSampledValueBytesMax = 32 << 10;  // A dictionary does little for larger values.
-constexpr size_t kSpacingMax = 512;                 // With the default options, a round then covers 200 MiB.
-constexpr size_t kDictionaryBytesMax = 1 << 20;
-constexpr size_t kTrainingCostPerByte = 12;
-
-}  // namespace
 
 bool Dictionaries::load(uint8_t number, int64_t trained_ms, BytesView bytes) {
+  constexpr size_t kBytesMax = 1 << 20;
   const bool is_free = number != kNone && number <= kNumberMax && !kept_.contains(number);
-  if (!is_free || trained_ms < 0 || bytes.size() > kDictionaryBytesMax) return false;
+  if (!is_free || trained_ms < 0 || bytes.size() > kBytesMax) return false;
   auto dictionary = Dictionary::load(bytes);
   if (!dictionary) return false;
   if (current_ == kNone || trained_ms == 0 || trained_ms >= kept_.at(current_).trained_ms) current_ = number;
-  keep(number, {.dictionary = *std::move(dictionary), .trained_ms = trained_ms});
-  spacing_ = std::min(2 * spacing_, kSpacingMax);
+  memory_bytes_ += dictionary->memory_bytes();
+  kept_.emplace(number, Kept{.dictionary = *std::move(dictionary), .trained_ms = trained_ms});
   return true;
 }
 
-void Dictionaries::keep(uint8_t number, Kept kept) {
-  memory_bytes_ += kept.dictionary.memory_bytes();
-  kept_.emplace(number, std::move(kept));
-}
-
-bool Dictionaries::wants_sample(size_t value_bytes) {
-  if (value_bytes > kSampledValueBytesMax) return false;
-  bytes_to_skip_ -= static_cast<int64_t>(value_bytes);
-  if (bytes_to_skip_ >= 0) return false;
-  bytes_to_skip_ = static_cast<int64_t>(value_bytes * (spacing_ - 1));
-  return true;
-}
-
-void Dictionaries::add_sample(BytesView value, size_t sample_bytes, Compressor& compressor, Budget& budget) {
-  if (content_.size() <= samples_.size()) {
-    content_.append(value);
-  } else {
-    samples_.append(value);
-    sample_sizes_.push_back(value.size());
-  }
-  if (samples_.empty() || content_.size() + samples_.size() < sample_bytes) return;
-  end_round(compressor, budget);
-  Bytes().swap(content_);
-  Bytes().swap(samples_);
-  sample_sizes_.clear();
-  spacing_ = std::min(2 * spacing_, kSpacingMax);
-}
-
-void Dictionaries::end_round(Compressor& compressor, Budget& budget) {
+uint8_t Dictionaries::add(Dictionary dictionary) {
   uint8_t number = 1;
   while (kept_.contains(number)) ++number;
-  if (number > kNumberMax) return;
-  budget.spend((content_.size() + samples_.size()) * kTrainingCostPerByte);
-  auto trained = Dictionary::train(content_, samples_, sample_sizes_);
-  if (!trained) return;
-  const auto packed_bytes_with = [&](const Dictionary* dictionary) {
-    size_t sum = 0;
-    for (BytesView rest = samples_; const size_t size : sample_sizes_) {
-      const BytesView sample = rest.substr(0, size);
-      sum += compressor.compress(sample, dictionary, size).value_or(sample).size();
-      rest.remove_prefix(size);
-    }
-    return sum;
-  };
-  const size_t bytes_now = packed_bytes_with(find(current_));
-  if (packed_bytes_with(&*trained) > bytes_now - bytes_now / 10) return;
-  CONCLAVE_PROBE("keys.dictionary-trained");
-  keep(current_ = number, {.dictionary = *std::move(trained)});
-}
-
-void Dictionaries::start_over() {
-  current_ = kNone;
-  spacing_ = 1;
-  bytes_to_skip_ = 0;
-  Bytes().swap(content_);
-  Bytes().swap(samples_);
-  sample_sizes_.clear();
-}
-
-bool Dictionaries::expire(int64_t now_ms, Duration life) {
-  bool is_any_in_use = false;
-  for (auto& [number, kept] : kept_) {
-    if (kept.trained_ms == 0) kept.trained_ms = std::max<int64_t>(now_ms, 0);
-    kept.has_expired = kept.has_expired || std::abs(now_ms - kept.trained_ms) >= life.ms();
-    if (kept.has_expired && number == current_) start_over();
-    is_any_in_use = is_any_in_use || (kept.has_expired && kept.uses > 0);
-  }
-  return is_any_in_use;
+  if (number > kNumberMax) return kNone;
+  memory_bytes_ += dictionary.memory_bytes();
+  kept_.emplace(number, Kept{.dictionary = std::move(dictionary)});
+  return number;
 }
 
 void Dictionaries::drop_unused(Compressor& compressor) {
   std::erase_if(kept_, [&](const auto& numbered) {
     const auto& [number, kept] = numbered;
-    if (kept.uses > 0 || number == current_) return false;
+    if (kept.plain_bytes > 0 || number == current_) return false;
     memory_bytes_ -= kept.dictionary.memory_bytes();
     compressor.forget_dictionary();
     return true;
   });
+}
+
+void Dictionaries::offer(BytesView value, size_t packed_bytes, Compressor& compressor, Budget& budget) {
+  constexpr size_t kNumbersForSuccessors = 3;
+  if (kept_.size() >= kNumberMax - kNumbersForSuccessors) return;
+  if (!samples_.is_due(value.size(), packed_bytes, sample_bytes_, round_bytes_)) return;
+  samples_.add(value);
+  if (samples_.bytes() < sample_bytes_) return;
+
+  const Samples samples = std::exchange(samples_, {});
+  round_bytes_ = std::min(std::max<uint64_t>(2 * round_bytes_, sample_bytes_ / 2), round_bytes_max_);
+  auto trained = samples.train(budget);
+  const size_t bytes_now = samples.packed_bytes(find(current_), compressor);
+  if (!trained || samples.packed_bytes(&*trained, compressor) > bytes_now - bytes_now / 10) return;
+  CONCLAVE_PROBE("keys.dictionary-trained");
+  current_ = add(*std::move(trained));
+}
+
+void Dictionaries::start_over() {
+  current_ = kNone;
+  round_bytes_ = 0;
+  std::exchange(samples_, {});
+}
+
+uint8_t Dictionaries::find_outdated(int64_t now_ms, Duration life) {
+  uint8_t outdated = kNone;
+  for (auto& [number, kept] : kept_) {
+    if (kept.trained_ms == 0) kept.trained_ms = std::max<int64_t>(now_ms, 0);
+    if (number != current_ && kept.plain_bytes == 0) continue;
+    const bool has_expired = std::abs(now_ms - kept.trained_ms) >= life.ms();
+    if (has_expired || (number != current_ && is_little_used(number))) outdated = number;
+  }
+  return outdated;
+}
+
+uint8_t Dictionaries::replace(uint8_t number, std::optional<Dictionary> successor) {
+  const uint8_t added = successor ? add(*std::move(successor)) : kNone;
+  if (number != current_) return added;
+  std::exchange(samples_, {});  // They may be as old as the dictionary.
+  if (added == kNone) round_bytes_ = 0;
+  return current_ = added;
 }
 
 }  // namespace conclave::keys

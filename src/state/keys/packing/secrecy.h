@@ -12,7 +12,7 @@ namespace conclave::keys {
 
 class Secrecy {
  public:
-  // Call it before the others. Returns true if a key may have been hidden from a user since the previous call.
+  // Call it before the others. Returns true if a key may have stopped being shared since the previous call.
   bool follow(const Users& users, Budget& budget);
 
   // Whether the value of this key may enter a dictionary, and be compressed with one.
@@ -23,7 +23,8 @@ class Secrecy {
   static constexpr size_t kWritersMax = 32;  // With more, no key counts as shared.
 
   uint64_t revision_ = 0;
-  std::vector<Caller> writers_;  // one for each set of roles that can write, except for root
+  std::vector<Caller> writers_;    // one for each set of roles that can write, except for root
+  uint64_t permissions_hash_ = 0;  // of those writers
   bool allows_deltas_ = true;
 };
 

@@ -115,7 +115,7 @@ void Values::count(const Version& version, int sign) {
   if (!version.is_packed()) return;
   figures_.packed_bytes += factor * held.size;
   figures_.packed_plain_bytes += factor * version.value_size();
-  dictionaries_.count_uses(held.dictionary, sign);
+  dictionaries_.count_use(held.dictionary, sign * static_cast<int64_t>(version.value_size()));
 }
 
 Version* Values::move_version(Version* version) {
@@ -205,7 +205,7 @@ void Values::pack_next(Budget& budget) {
   ++first_queued_;
   budget.spend(cost::kItem);
   if (version == nullptr) return;
-  if (secrecy_.follow(users_, budget)) dictionaries_.start_over();
+  follow_users(budget);
   count(*version, -1);
   version->held().form = Form::plain;
   count(*version, 1);
@@ -213,21 +213,19 @@ void Values::pack_next(Budget& budget) {
   if (version->previous != nullptr && version->previous->is_packable()) pack_against_next(*version->previous, budget);
   if (pack_against_next(*version, budget)) return;
   const BytesView value = version->stored();
-  const auto packed = pack_alone(*version, value, budget);
+  const auto packed = pack_alone(*version, value, dictionaries_.current(), budget);
   if (!packed) return;
-  const bool is_sample =
-      dictionaries_.wants_sample(value.size()) && secrecy_.is_shared(users_, version->key->name(), budget);
-  if (is_sample) buffers_[0] = value;
-  repack(*version, packed->form, packed->bytes, packed->dictionary);
-  if (is_sample) dictionaries_.add_sample(buffers_[0], sample_bytes_, compressor_, budget);
+  buffers_[0] = packed->bytes;  // Training reuses the compressor.
+  if (is_shared(*version, budget)) dictionaries_.offer(value, buffers_[0].size(), compressor_, budget);
+  repack(*version, Form::alone, buffers_[0], packed->dictionary);
 }
 
-std::optional<PackedValue> Values::pack_alone(const Version& version, BytesView value, Budget& budget) const {
+std::optional<PackedValue> Values::pack_alone(const Version& version, BytesView value, uint8_t dictionary,
+                                              Budget& budget) const {
   if (value.size() < kZstdBytesMin) return std::nullopt;
   budget.spend(cost_of_compression(value.size()));
   const uint64_t hash = version.held().plain_hash;
-  const bool is_shared = secrecy_.is_shared(users_, version.key->name(), budget);
-  const uint8_t number = is_shared ? dictionaries_.current() : Dictionaries::kNone;
+  const uint8_t number = is_shared(version, budget) ? dictionary : Dictionaries::kNone;
   const auto bytes = compressor_.compress(value, dictionaries_.find(number), value.size() - value.size() / 8);
   if (!bytes || xxh3_64(value) != hash) return std::nullopt;
   return PackedValue{.dictionary = number, .plain_size = value.size(), .plain_hash = hash, .bytes = *bytes};
@@ -256,11 +254,12 @@ bool Values::pack_against_next(Version& version, Budget& budget) {
   return true;
 }
 
-void Values::renew(Version& version, Budget& budget) {
-  if (!version.is_packed() || version.held().dictionary == Dictionaries::kNone) return;
-  if (!dictionaries_.all().at(version.held().dictionary).has_expired) return;
-  CONCLAVE_PROBE("keys.dictionary-replaced");
-  if (const auto value = read(version, buffers_.data(), budget)) repack(version, Form::queued, *value);
+void Values::recompress(Version& version, uint8_t dictionary, Budget& budget) {
+  CONCLAVE_ASSERT(version.held().form == Form::alone);
+  const auto value = read(version, buffers_.data(), budget);
+  if (!value) return;
+  const auto packed = pack_alone(version, *value, dictionary, budget);
+  packed ? repack(version, Form::alone, packed->bytes, packed->dictionary) : repack(version, Form::plain, *value);
 }
 
 }  // namespace conclave::keys

@@ -23,7 +23,6 @@
 #include "state/keys/packing/compressor.h"
 #include "state/keys/packing/delta.h"
 #include "state/keys/packing/dictionaries.h"
-#include "state/keys/packing/options.h"
 #include "state/keys/packing/secrecy.h"
 #include "state/keys/users.h"
 #include "state/keys/version.h"
@@ -89,15 +88,24 @@ class Values {
   void clear_cache() const;
   // Compresses the plain value of a version without keeping the result, which is valid until the next call of this
   // object.
-  std::optional<PackedValue> pack_alone(const Version& version, BytesView value, Budget& budget) const;
+  std::optional<PackedValue> pack_alone(const Version& version, BytesView value, uint8_t dictionary,
+                                        Budget& budget) const;
 
   // The queue has positions that only grow.
   uint64_t end_of_queue() const { return first_queued_ + queue_.size(); }
   bool has_queued_before(uint64_t position) const { return first_queued_ < position; }
   // REQUIRES: the queue is not empty.
   void pack_next(Budget& budget);
-  // Puts the value back into the queue if it uses a dictionary that has expired.
-  void renew(Version& version, Budget& budget);
+  // Compresses a value again, which stands alone, with another dictionary.
+  void recompress(Version& version, uint8_t dictionary, Budget& budget);
+  // As Secrecy::is_shared().
+  bool is_shared(const Version& version, Budget& budget) const {
+    return secrecy_.is_shared(users_, version.key->name(), budget);
+  }
+  // Call it before values are compressed.
+  void follow_users(Budget& budget) {
+    if (secrecy_.follow(users_, budget)) dictionaries_.start_over();
+  }
   void drop_unused_dictionaries() { dictionaries_.drop_unused(compressor_); }
 
   const Figures& figures() const { return figures_; }
@@ -105,7 +113,6 @@ class Values {
   const Dictionaries& dictionaries() const { return dictionaries_; }
   // `observer` gets each version whose compressed value is about to be replaced by a delta. It may be null.
   void before_delta(std::function<void(const Version&)> observer) { before_delta_ = std::move(observer); }
-  void set_sample_bytes(size_t bytes) { sample_bytes_ = bytes; }
 
  private:
   Version* allocate(Key* key, const Entry& entry, uint32_t size_or_check, uint32_t place);
@@ -122,7 +129,6 @@ class Values {
   mutable Compressor compressor_;
   DeltaEncoder deltas_;
   Dictionaries dictionaries_;
-  size_t sample_bytes_ = PackingOptions().sample_bytes;
   Figures figures_;
   std::deque<Version*> queue_;  // A version that was freed leaves a null.
   uint64_t first_queued_ = 0;

@@ -117,7 +117,7 @@ void Cursor::emit_version(const Version& version, bool is_change, Sink sink) {
     intact_ = intact_ && entry.digest() == version.digest();
     if (is_packed_) {
       CONCLAVE_PROBE("keys.base-newer-than-snapshot");
-      packed = keyspace_.values().pack_alone(version, entry.value, all);
+      packed = keyspace_.values().pack_alone(version, entry.value, keyspace_.values().dictionaries().current(), all);
     }
   }
   emit(sink, [&](Encoder& out) {

@@ -7,21 +7,28 @@
 #include "base/probe.h"
 
 namespace conclave::keys {
+namespace {
+
+constexpr uint64_t kRoundBytesMax = 16 << 20;
+
+}  // namespace
 
 bool Packer::pack_some(Keyspace& keyspace, const Conditions& now, Budget& budget) {
   Values& values = keyspace.values_;
   // Near the limit nothing may wait, or the master would refuse writes for memory that compression is about to free.
   const bool has_room = now.state_bytes < now.state_bytes_max - now.state_bytes_max / 8;
   backlog_bytes_max_ = has_room ? std::min<uint64_t>(now.options.backlog_bytes_max, now.state_bytes_max / 64) : 0;
-  values.set_sample_bytes(now.options.sample_bytes);
+  // After a change of the workload, up to two rounds pass before there is a good dictionary for it.
+  const uint64_t round_bytes_max = std::min(kRoundBytesMax, now.state_bytes_max / 128);
+  values.dictionaries().set_limits(now.options.sample_bytes, round_bytes_max);
+  values.follow_users(budget);
   if (std::abs(now.now_ms - marked_ms_) >= now.options.cold_after.ms()) {
     marked_ms_ = now.now_ms;
     cold_ = std::exchange(marked_, values.end_of_queue());
     values.clear_cache();
     if (!keyspace.unwritten_) values.drop_unused_dictionaries();
-    // The next dictionary may be worse, so a replica without room keeps the ones that it has.
-    const bool must_renew = has_room && values.dictionaries().expire(now.now_ms, now.options.dictionary_life);
-    if (must_renew && !renewal_) renewal_.emplace();
+    const uint8_t outdated = values.dictionaries().find_outdated(now.now_ms, now.options.dictionary_life);
+    if (outdated != Dictionaries::kNone && !renewal_) renewal_.emplace(values, outdated);
   }
 
   const auto has_backlog = [&] { return values.figures().backlog_bytes > backlog_bytes_max_ / 2; };
@@ -30,13 +37,8 @@ bool Packer::pack_some(Keyspace& keyspace, const Conditions& now, Budget& budget
       values.pack_next(budget);
       continue;
     }
-    if (!renewal_ || !has_room) return true;
-    const auto renew = [&](Version* version) {
-      if (version != nullptr) values.renew(*version, budget);
-      budget.spend(cost::kItem);
-      return !budget.is_spent() && !has_backlog();
-    };
-    if (renewal_->advance(keyspace, renew)) renewal_.reset();
+    if (!renewal_ || !has_room) return true;  // A renewal may make values larger.
+    if (renewal_->advance(keyspace, values, budget)) renewal_.reset();
   }
   return false;
 }

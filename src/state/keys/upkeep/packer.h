@@ -3,7 +3,7 @@
 // Loop thread only; no clock.
 //
 // A dictionary contains parts of values that may have been deleted since. When it expires, the values that use it are
-// therefore compressed again.
+// therefore compressed again (renewal.h).
 #pragma once
 
 #include <cstdint>
@@ -12,7 +12,7 @@
 #include "base/work/budget.h"
 #include "state/keys/keyspace.h"
 #include "state/keys/packing/options.h"
-#include "state/keys/upkeep/version_walk.h"
+#include "state/keys/upkeep/renewal.h"
 
 namespace conclave::keys {
 
@@ -45,7 +45,7 @@ class Packer {
   int64_t marked_ms_ = 0;
   uint64_t marked_ = 0;  // the end of the queue at that time
   uint64_t cold_ = 0;    // the mark before that one
-  std::optional<VersionWalk> renewal_;
+  std::optional<Renewal> renewal_;
 };
 
 }  // namespace conclave::keys

@@ -159,6 +159,63 @@ TEST(PackerTest, AnotherWorkloadGetsItsOwnDictionary) {
   EXPECT_EQ(store.value("1/99"), document(1, 1099, 0, 2000));
 }
 
+TEST(PackerTest, ANewWorkloadWastesLittleOfTheLimitBeforeItHasADictionary) {
+  Store store;
+  store.now.state_bytes_max = 8 << 20;
+  store.fill(1, 4000);
+  const uint64_t before = store.keyspace.memory_bytes();
+  store.fill(2, 4000);
+  EXPECT_LT(store.keyspace.memory_bytes(), 2 * before + store.now.state_bytes_max / 50);
+}
+
+TEST(PackerTest, RenewedDictionariesCompressAsWellAsTheFormerOnes) {
+  Store store;
+  for (uint64_t i = 0; i < 4000; ++i)
+    store.run(txn(put(fmt::format("{}/{}", i % 5 / 3, i), document(i % 5 / 3, 1000 + i, 0, 2000))));
+  for (int i = 0; i < 10; ++i) store.tick();
+  const uint64_t before = store.keyspace.memory_bytes(),
+                 hash = store.keyspace.values().dictionaries().find(store.held("1/3999").dictionary)->hash();
+  store.tick(store.now.options.dictionary_life.ms());
+  for (int i = 0; i < 10; ++i) store.tick();
+  for (const auto& [number, kept] : store.keyspace.values().dictionaries().all())
+    EXPECT_NE(kept.dictionary.hash(), hash);
+  EXPECT_LT(store.keyspace.memory_bytes(), before + before / 20);
+  EXPECT_EQ(damage_of(store.keyspace), "");
+}
+
+TEST(PackerTest, ChangesOfUsersDoNotUseUpTheDictionaries) {
+  for (const bool changes_a_writer : {false, true}) {
+    Store store;
+    store.add_user("ann", {.access = Access::read_write, .key = "a", .range_end = "b"});
+    store.enable_users();
+    for (int round = 0; round < 80; ++round) {
+      const std::string name = std::to_string(round);
+      store.run(changes_a_writer
+                    ? UsersChange{.kind = Kind::grant_permission, .role = "ann", .permission = {.key = name}}
+                    : UsersChange{.kind = Kind::add_role, .role = name});
+      store.fill(1, 16, "a" + name);
+    }
+    EXPECT_LE(store.dictionaries(), changes_a_writer ? 30U : 1U);
+    EXPECT_LT(store.held("a791/15").size, 300U);
+  }
+}
+
+TEST(PackerTest, ACompactionFreesNoMoreThanItMustOfAMixedHistory) {
+  for (const bool is_random_first : {false, true}) {
+    Store store;
+    Random random(1);
+    for (uint64_t i = 0; i < 6000; ++i) {
+      store.run(txn(put("a", (i < 3000) == is_random_first ? noise(random, 2000) : document(1, 1, i, 20'000))));
+    }
+    store.settle();
+    const uint64_t wanted = store.keyspace.sizes(Measure::packed).history / 10 * 9;
+    store.run(CompactRequest{store.keyspace.compaction_for(wanted, Measure::packed)});
+    store.keyspace.sweep(6000);
+    EXPECT_NEAR(static_cast<double>(store.keyspace.sizes(Measure::packed).history) / static_cast<double>(wanted), 1,
+                0.03);
+  }
+}
+
 TEST(PackerTest, DeletedDataLeavesTheDictionariesUnlessMemoryIsShort) {
   Store store;
   store.fill(1, 8);
@@ -383,10 +440,7 @@ TEST(PackerTest, PackingChangesNoResponseDigestOrSnapshot) {
     store.run(txn(DeleteRequest{"0", "a"}));
     store.run(CompactRequest{store.keyspace.revision() + 1});
     while (store.keyspace.can_sweep()) store.keyspace.sweep(100);
-    store.tick(store.now.options.dictionary_life.ms());
-    store.settle();
-    store.tick(store.now.options.dictionary_life.ms());
-    store.settle();
+    for (int i = 0; i < 6; ++i) store.tick(store.now.options.dictionary_life.ms());
     EXPECT_EQ(store.keyspace.memory_bytes(), 0U);
   }
 }
