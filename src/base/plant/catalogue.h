@@ -352,7 +352,7 @@ namespace conclave::plant {
   X(delta_against_newest, "", "state/keys/packing/values.cc",                                                          \
     "an old version is compressed against the newest one instead of its successor", "keys")                            \
   X(dictionary_not_saved, "", "state/keys/snapshot/cursor.cc",                                                         \
-    "a snapshot lacks a dictionary that was trained while it was being written", "keys")                               \
+    "a snapshot has only the current dictionary, though values use earlier ones", "keys")                              \
   X(heartbeats_wait_behind_entries, "", "env/link/peer_lanes.cc",                                                      \
     "heartbeats and votes wait for a slow link behind log entries", "links")                                           \
   X(resolved_name_forgotten, "", "env/link/name_cache.cc",                                                             \

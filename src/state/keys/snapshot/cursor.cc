@@ -91,7 +91,7 @@ bool Cursor::emit_dictionary(Sink sink) {
   for (const auto& [number, kept] : keyspace_.values().dictionaries().all()) {
     if (!dictionaries_.insert(number).second) continue;
     if (stage_ != Stage::leases) CONCLAVE_PROBE("keys.dictionary-within-snapshot");
-    if (stage_ != Stage::leases && CONCLAVE_PLANT(dictionary_not_saved)) continue;
+    if (number != keyspace_.values().dictionaries().current() && CONCLAVE_PLANT(dictionary_not_saved)) continue;
     intact_ = intact_ && kept.dictionary.is_intact();
     Encoder out(&records_);
     codec::put(out, Record::dictionary);
