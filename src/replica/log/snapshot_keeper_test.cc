@@ -71,8 +71,11 @@ TEST(SnapshotKeeper, WritersAreSlowedAndNotRefusedWhileASnapshotHoldsCompactedKe
   };
   ASSERT_TRUE(cell.write(replica.id(), request(keys::AnnounceRequest{1, "http://a:1"})));
   uint64_t peak = 0;
+  Random random(1);
+  Bytes value(1000, '\0');
+  for (char& c : value) c = static_cast<char>(random.u64());
   for (int n = 1; n <= 6000; ++n) {
-    const keys::PutRequest put{.key = std::to_string(1999 - n % 1000), .value = Bytes(1000, 'x')};
+    const keys::PutRequest put{.key = std::to_string(1999 - n % 1000), .value = value};
     replica.submit(request(keys::TxnRequest{.success = {{put}}}), [](const Reply&) {});
     if (n % 100 != 0) continue;
     ASSERT_TRUE(cell.write(replica.id(), request(keys::CompactRequest{n + 1})));

@@ -164,13 +164,13 @@ TEST(SnapshotStore, NamesAVersionItDoesNotKnow) {
   ASSERT_TRUE(s.open());
   const auto file = s.write(7, kChunks);
   Bytes& content = s.content(*file);
-  content[8] = 5;
+  content[8] = 6;
   const uint64_t checksum = xxh3_64(BytesView(content).substr(0, kSnapshotHeaderSize - 8));
   std::memcpy(content.data() + kSnapshotHeaderSize - 8, &checksum, 8);
   const auto opened = s.open();
   ASSERT_FALSE(opened);
   EXPECT_EQ(opened.error().kind, ErrorKind::unsupported);
-  EXPECT_THAT(opened.error().message, HasSubstr(file->name + ": unsupported snapshot format version 5"));
+  EXPECT_THAT(opened.error().message, HasSubstr(file->name + ": unsupported snapshot format version 6"));
 }
 
 TEST(SnapshotStore, AnErrorOfTheReaderEndsTheLoad) {
