@@ -29,7 +29,7 @@ void limit(std::string_view setting, size_t* value, size_t max, settings::Report
 }
 
 // Every five minutes, Kubernetes compacts up to the revision that it saw the time before.
-constexpr Duration kKubernetesHistory = Duration::seconds(11 * 60);
+constexpr Duration kKubernetesHistory = Duration::seconds(660);
 
 // A journal file holds four of the longest requests; a smaller size is raised to that.
 void make_room_in_journal(size_t request_bytes_max, size_t* segment_bytes, settings::Report& report) {

@@ -41,7 +41,7 @@ TEST(CompressionTest, TheMasterStopsAtTheLimitOfTheReplicaThatCompressesLeast) {
     cell.world.run_for(Duration::seconds(20));
     ASSERT_TRUE(are_alike || cell.wait_for_master() != ReplicaId(3));
     uint64_t count = 0;
-    EXPECT_NEAR(static_cast<double>(fill(cell, &count)), kLimit, kLimit / 20);
+    EXPECT_NEAR(static_cast<double>(fill(cell, &count)), kLimit, kLimit * 0.05);
     EXPECT_EQ(count > 600, are_alike) << count;
   }
 }
