@@ -133,7 +133,7 @@ def compressed_values_roll_back_until_finalized():
     """Both releases send snapshots to each other, and the limit counts uncompressed sizes until the end."""
     with MixedCell(PREVIOUS) as cell:
         cell.settings |= {"conclave.memory.tree_bytes_max": 16 << 20, "conclave.storage.log_bytes_in_memory": 1 << 20,
-                          "conclave.etcd.history_min_ms": 3_600_000}
+                          "conclave.etcd.history_min_ms": 3_600_000, "conclave.clients.quota_error": "false"}
         with old_cell_under_writes(cell) as writers:
             api = cell.api()
             expect(not write_documents(api, range(500)), "the old release refuses documents")
