@@ -177,7 +177,7 @@ class Keyspace {
   }
   // The same without the memory that the sweep and the packer have yet to look at, so that replicas can compare it.
   uint64_t settled_bytes() const;
-  // The part of that which is set aside for deletions.
+  // The part of the memory that is set aside for deletions.
   uint64_t reserved_bytes() const { return live_count_ * kDeletionBytes; }
 
  private:

@@ -49,7 +49,7 @@ class Dictionary {
 // The dictionary may be null.
 class Compressor {
  public:
-  // The result is valid until the next call. There is none if it would exceed `bytes_max`.
+  // The result is valid until the next call. It is empty if it would exceed `bytes_max`.
   std::optional<BytesView> compress(BytesView value, const Dictionary* dictionary, size_t bytes_max);
   // Returns false unless the result has exactly `size` bytes.
   bool decompress(BytesView packed, const Dictionary* dictionary, size_t size, Bytes* out);

@@ -14,7 +14,7 @@ namespace conclave::keys {
 
 class DeltaEncoder {
  public:
-  // The result is valid until the next call. There is none if it would exceed `bytes_max`.
+  // The result is valid until the next call. It is empty if it would exceed `bytes_max`.
   // REQUIRES: the base has at least 8 bytes, and less than 4 GiB.
   std::optional<BytesView> encode(BytesView value, BytesView base, size_t bytes_max);
 

@@ -53,7 +53,7 @@ class Dictionaries {
   // Returns one that is older than `life`, or no longer worth its memory, or else kNone.
   uint8_t find_outdated(int64_t now_ms, Duration life);
   bool is_little_used(uint8_t number) const { return kept_.at(number).plain_bytes < 2 * sample_bytes_; }
-  // Returns the number of the successor, which also takes over as the current one. It is kNone if there is none.
+  // Returns the number of the successor, or kNone. If `number` was the current dictionary, the successor takes over.
   uint8_t replace(uint8_t number, std::optional<Dictionary> successor);
 
  private:

@@ -45,7 +45,7 @@ class Cursor {
 
   void emit_leases(size_t bytes, Sink sink);
   void emit_checkpoints(size_t bytes, Sink sink);
-  // Emits a dictionary that the snapshot lacks. Returns false if there is none.
+  // Emits a dictionary that the snapshot lacks. Returns false if it has all of them.
   bool emit_dictionary(Sink sink);
   void emit_version(const Version& version, bool is_change, Sink sink);
   // Adds a version to the piece. Returns true if the piece ends with it.

@@ -24,7 +24,7 @@ class Renewal {
   // Both count as used until the end, so that they keep their numbers.
   uint8_t outdated_;
   uint8_t successor_ = Dictionaries::kNone;
-  std::optional<Samples> samples_{std::in_place};  // There are none in the second pass.
+  std::optional<Samples> samples_{std::in_place};  // It is empty in the second pass.
   VersionWalk walk_;
   Bytes buffer_;
 };

@@ -35,7 +35,7 @@ class VersionWalk {
   }
 
  private:
-  std::optional<Bytes> next_key_{std::in_place};  // There is none after the last key.
+  std::optional<Bytes> next_key_{std::in_place};  // It is empty after the last key.
   uint64_t next_change_ = 0;
   uint64_t end_of_changes_ = 0;  // when the keys were complete
 };
