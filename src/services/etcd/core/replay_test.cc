@@ -1,5 +1,6 @@
 #include "services/etcd/core/replay.h"
 
+#include <algorithm>
 #include <deque>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -196,6 +197,10 @@ TEST(EtcdReplayTest, RefusesADatabaseThatIsTooLargeOrLacksALease) {
   Etcd etcd;
   etcd.grant(1);
   etcd.put("a", Bytes(1 << 20, 'x'), 1);
+  EXPECT_EQ(error_of(etcd.buckets, etcd.log, 1 << 20), std::nullopt);  // It fits when it is compressed.
+  Bytes noise(1 << 20, '\0');
+  std::ranges::generate(noise, [random = Random(1)] mutable { return static_cast<char>(random.u64()); });
+  etcd.put("b", noise, 1);
   EXPECT_EQ(error_of(etcd.buckets, etcd.log, 2 << 20), std::nullopt);
   EXPECT_EQ(error_of(etcd.buckets, etcd.log, 1 << 20), ErrorKind::limit);
   etcd.buckets.erase("lease");
