@@ -55,6 +55,8 @@ struct Options {
   MemberAddresses addresses;
 
   state::EvaluatorSettings evaluator;
+  // The replica sets it to the limit of `evaluator`, before it adds the limits of the other members to that.
+  std::function<size_t()> memory_limit;
   // The lines of /zookeeper/config but for the last one, a newline behind each. The master writes the node when they
   // differ (shown_members.h); null: it is left alone.
   std::function<std::string(const CellMembers&)> member_lines;

@@ -14,6 +14,7 @@ namespace conclave::replica {
 // The master treats the room on the disks like the memory limit, but reports its refusals separately.
 Options Replica::with_disk_limits(Options options) {
   const state::EvaluatorSettings memory = options.evaluator;
+  options.memory_limit = [memory] { return memory.state_limit(); };
   options.evaluator.state_bytes_max_now = [this, memory] {
     const size_t limit = memory.state_limit();
     if (!requests_.leads()) return limit;

@@ -46,6 +46,21 @@ TEST(CompressionTest, TheMasterStopsAtTheLimitOfTheReplicaThatCompressesLeast) {
   }
 }
 
+TEST(CompressionTest, AReplicaWithMoreMemoryMayCompressLess) {
+  TestCell cell(1, 3, [](Options& options) {
+    const bool is_large = options.consensus.self == ReplicaId(3);
+    options.finalizes_new_cell = true;
+    options.evaluator.state_bytes_max = is_large ? 10 * kLimit : kLimit;
+    options.packing.sample_bytes = is_large ? 8 << 20 : 8 << 10;
+    options.rank = is_large ? 0 : 1;
+  });
+  cell.world.run_for(Duration::seconds(20));
+  ASSERT_NE(cell.wait_for_master(), ReplicaId(3));
+  uint64_t count = 0;
+  EXPECT_GT(fill(cell, &count), kLimit * 3 / 2);
+  EXPECT_NEAR(static_cast<double>(cell.at(ReplicaId(1)).state().memory_bytes()), kLimit, kLimit * 0.05);
+}
+
 TEST(CompressionTest, ACellThatIsNotFinalizedCountsPlainSizes) {
   TestCell cell(1, 3, [](Options& options) { options.evaluator.state_bytes_max = kLimit; });
   uint64_t count = 0;

@@ -141,7 +141,10 @@ uint64_t PeerVitals::state_bytes_max_of_quorum() const {
 uint64_t PeerVitals::keyspace_excess() const {
   uint64_t largest = own_.keyspace_bytes;
   for (const consensus::Member& member : roster_.current().members) {
-    if (const Vitals* const vitals = of(member.id)) largest = std::max(largest, vitals->keyspace_bytes);
+    const Vitals* const vitals = of(member.id);
+    if (vitals == nullptr) continue;
+    const uint64_t additional = vitals->memory_limit - std::min(vitals->memory_limit, own_.memory_limit);
+    largest = std::max(largest, vitals->keyspace_bytes - std::min(vitals->keyspace_bytes, additional));
   }
   return own_.keyspace_bytes == 0 ? 0 : largest - own_.keyspace_bytes;
 }

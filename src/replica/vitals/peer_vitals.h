@@ -44,7 +44,8 @@ class PeerVitals final : public env::PeerReceiver {
   uint64_t state_bytes_max_of_quorum() const;
   // Returns the largest state that every voter's disk can hold, except for disks that are already full.
   uint64_t state_bytes_max_of_all() const;
-  // Returns by how much the largest keyspace of a member exceeds this replica's. Each compresses values in its own way.
+  // Each member compresses values in its own way. Returns the most by which the keyspace of one exceeds this replica's,
+  // beyond the additional memory that it has.
   uint64_t keyspace_excess() const;
 
  private:

@@ -63,7 +63,8 @@ void ProgressWatch::sample(bool has_work_to_apply, bool has_master, bool may_lea
                   .syncs = disk_.syncs(),
                   .state_bytes_max = has_no_limit ? UINT64_MAX : disk_.state_bytes_max(),
                   .refuses_clients = !is_current || options_.refuses_connections(),
-                  .keyspace_bytes = is_current ? comparable_bytes(service_) : 0},
+                  .keyspace_bytes = is_current ? comparable_bytes(service_) : 0,
+                  .memory_limit = options_.memory_limit()},
                  elapsed);
   state_bytes_max_ = peers_.state_bytes_max_of_quorum();
   keyspace_excess_ = peers_.keyspace_excess();

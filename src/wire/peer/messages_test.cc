@@ -148,8 +148,9 @@ TEST(PeerMessages, TheMarksOfAReportAreFewAndInOrder) {
 TEST(PeerMessages, VitalsEndWithTheOptionalFieldsThatAreSet) {
   const std::string first = hex(encode(Vitals()));
   for (const auto& [vitals, rest] :
-       {std::pair(Vitals{.refuses_clients = true}, "01"), std::pair(Vitals{.keyspace_bytes = 9}, "000900000000000000"),
-        std::pair(Vitals{.refuses_clients = true, .keyspace_bytes = 9}, "010900000000000000")}) {
+       {std::pair(Vitals{.refuses_clients = true}, "01"),
+        std::pair(Vitals{.keyspace_bytes = 9, .memory_limit = 10}, "0009000000000000000a00000000000000"),
+        std::pair(Vitals{.refuses_clients = true, .keyspace_bytes = 9}, "0109000000000000000000000000000000")}) {
     EXPECT_EQ(hex(encode(vitals)), first + rest);
     EXPECT_EQ(decode_vitals(encode(vitals)).value(), vitals);
   }

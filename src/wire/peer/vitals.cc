@@ -21,7 +21,9 @@ static void put(Encoder& out, const Vitals& vitals) {
   out.varint(vitals.hears.size());
   for (const ReplicaId id : vitals.hears) out.u8(id.value);
   if (vitals.refuses_clients || vitals.keyspace_bytes != 0) out.boolean(vitals.refuses_clients);
-  if (vitals.keyspace_bytes != 0) out.fixed(vitals.keyspace_bytes);
+  if (vitals.keyspace_bytes == 0) return;
+  out.fixed(vitals.keyspace_bytes);
+  out.fixed(vitals.memory_limit);
 }
 static void get(Decoder& in, Vitals& vitals) {
   vitals.ailment = admin::Ailment{std::min(in.u8(), std::to_underlying(admin::Ailment::other))};
@@ -40,6 +42,7 @@ static void get(Decoder& in, Vitals& vitals) {
   vitals.refuses_clients = flag == 1;
   if (vitals.refuses_clients && in.done()) return;
   vitals.keyspace_bytes = in.fixed<uint64_t>();
+  vitals.memory_limit = in.fixed<uint64_t>();
   if (flag > 1 || vitals.keyspace_bytes == 0) in.fault();
 }
 

@@ -25,6 +25,7 @@ struct Vitals {
   std::vector<ReplicaId> hears = {};      // the members whose messages reach the sender
   bool refuses_clients = false;           // It takes no new ones now. Only peers with env::kHearsRefusals read this.
   uint64_t keyspace_bytes = 0;  // in its memory, or 0 if it does not say. Only peers with env::kReadsFormat4 read this.
+  uint64_t memory_limit = 0;    // of its state; it is sent only with keyspace_bytes
   friend bool operator==(const Vitals&, const Vitals&) = default;
 };
 
