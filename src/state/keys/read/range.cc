@@ -20,9 +20,18 @@ bool passes_filters(const Version& version, const RangeRequest& range) {
          within(version.put().create_revision, range.min_create_revision, range.max_create_revision);
 }
 
-std::strong_ordering order_by(SortTarget target, const Version& a, const Version& b, const Keyspace& keyspace,
-                              Budget& work) {
-  switch (target) {
+}  // namespace
+
+BytesView Range::Sorted::head_of(const Version& version) {
+  static_assert(kHeadBytes <= Values::kPackableBytesMin);
+  if (!version.is_packed()) return version.stored().substr(0, kHeadBytes);
+  const auto [head, is_new] = heads.try_emplace(&version);
+  if (Bytes buffer; is_new) keyspace.entry_of(version, &buffer, work).value.copy(head->second.data(), kHeadBytes);
+  return {head->second.data(), kHeadBytes};
+}
+
+std::strong_ordering Range::Sorted::compare(const Version& a, const Version& b) {
+  switch (request.sort_target) {
     case SortTarget::key:
       return a.key->name() <=> b.key->name();
     case SortTarget::version:
@@ -32,19 +41,19 @@ std::strong_ordering order_by(SortTarget target, const Version& a, const Version
     case SortTarget::mod:
       return a.mod_revision <=> b.mod_revision;
     case SortTarget::value: {
+      if (const auto order = head_of(a) <=> head_of(b); std::is_neq(order)) return order;
       Bytes of_a, of_b;
-      return keyspace.entry_of(a, &of_a, work).value <=> keyspace.entry_of(b, &of_b, work).value;
+      return keyspace.entry_of(a, &of_a, work, Need::cached_value).value <=>
+             keyspace.entry_of(b, &of_b, work, Need::cached_value).value;
     }
   }
   std::unreachable();
 }
 
-}  // namespace
-
 bool Range::Order::operator()(const Version* a, const Version* b) const {
-  const std::strong_ordering order = order_by(request->sort_target, *a, *b, *keyspace, *work);
+  const std::strong_ordering order = sorted->compare(*a, *b);
   if (std::is_eq(order)) return a->key->name() < b->key->name();
-  return std::is_lt(order) != (request->sort_order == SortOrder::descend);
+  return std::is_lt(order) != (sorted->request.sort_order == SortOrder::descend);
 }
 
 Range::Range(const Keyspace& keyspace, const RangeRequest& request, Moment moment, RangeResponse* response)
@@ -60,12 +69,13 @@ Range::Range(const Keyspace& keyspace, const RangeRequest& request, Moment momen
 }
 
 size_t Range::scratch_bytes() const {
-  constexpr size_t kBytesInTree = 12;
+  constexpr size_t kBytesInTree = 12, kBytesWithHead = kBytesInTree + Sorted::kHeadBytes + 32;
   if (sorted_ == nullptr) return 0;
   if (has_selected_) return sorted_->versions.size() * kBytesInTree;
+  const bool has_heads = request_.sort_target == SortTarget::value && keyspace_.values().figures().packed_bytes > 0;
   // A transaction may have thousands of ranges that have not begun, and an extent takes too long for that.
   const size_t keys = response_->count > 0 ? keyspace_.extent(span_of(request_)) : keyspace_.index_size();
-  return std::min(limit_, keys) * kBytesInTree;
+  return std::min(limit_, keys) * (has_heads ? kBytesWithHead : kBytesInTree);
 }
 
 bool Range::prepare(Budget& budget, size_t* looked_at, Versions* selected) {
@@ -85,6 +95,7 @@ bool Range::prepare(Budget& budget, size_t* looked_at, Versions* selected) {
   });
   if (!is_complete) return false;
   if (sorted_ != nullptr && selected != nullptr) selected->assign(sorted_->versions.begin(), sorted_->versions.end());
+  if (sorted_ != nullptr) sorted_->heads = {};
   response_->more = matches_ > limit_;
   has_selected_ = true;
   if (response_->count == 0 || !has_enough() || span_of(request_).is_one_key()) return true;
@@ -106,7 +117,9 @@ void Range::sort_in(const Version& version, Budget& budget, size_t* looked_at) {
   budget.spend(compared);
   auto& versions = sorted_->versions;
   if (versions.size() == limit_) {
-    if (!versions.key_comp()(&version, *versions.rbegin())) return;
+    const bool is_selected = versions.key_comp()(&version, *versions.rbegin());
+    sorted_->heads.erase(is_selected ? *versions.rbegin() : &version);
+    if (!is_selected) return;
     versions.erase(std::prev(versions.end()));
   }
   versions.insert(&version);

@@ -2,11 +2,14 @@
 // again. In any other order it keeps a pointer to each version within the limit. Pure.
 #pragma once
 
+#include <array>
+#include <compare>
 #include <cstdint>
 #include <memory>
 
 #include "absl/container/btree_set.h"
 #include "absl/container/inlined_vector.h"
+#include "absl/container/node_hash_map.h"
 #include "state/keys/read/scan.h"
 #include "state/keys/read/selection.h"
 #include "state/keys/read/stretch_walk.h"
@@ -29,18 +32,24 @@ class Range final : public Selection {
   bool read(Need need, Budget& budget, Visit visit) override;
 
  private:
+  struct Sorted;
   struct Order {
-    const Keyspace* keyspace;
-    const RangeRequest* request;
-    Budget* work;  // It pays for decompression.
+    Sorted* sorted;
     bool operator()(const Version* a, const Version* b) const;
   };
   struct Sorted {
-    Sorted(const Keyspace& keyspace, const RangeRequest& request) : versions(Order{&keyspace, &request, &work}) {}
+    static constexpr size_t kHeadBytes = 120;
 
-    Budget work{0};
-    absl::btree_set<const Version*, Order> versions;
-    absl::btree_set<const Version*, Order>::const_iterator next;
+    std::strong_ordering compare(const Version& a, const Version& b);
+    BytesView head_of(const Version& version);
+
+    const Keyspace& keyspace;
+    const RangeRequest& request;
+    Budget work{0};  // It pays for decompression.
+    // The first bytes of compressed values, which decide most comparisons by value.
+    absl::node_hash_map<const Version*, std::array<char, kHeadBytes>> heads = {};
+    absl::btree_set<const Version*, Order> versions{Order{this}};
+    absl::btree_set<const Version*, Order>::const_iterator next = {};
   };
 
   bool has_enough() const { return request_.count_only || (sorted_ == nullptr && matches_ > limit_); }

@@ -4,6 +4,7 @@
 #include <map>
 
 #include "state/keys/packing/documents.h"
+#include "state/keys/read/range.h"
 #include "state/keys/testing/master.h"
 #include "state/keys/upkeep/scrub.h"
 
@@ -121,6 +122,28 @@ TEST(PackerTest, OnlyTheFirstReadOfAHotValueDecompressesIt) {
       EXPECT_EQ(budget.left() < 0, is_first);
     }
   }
+}
+
+TEST(PackerTest, ASortByValueDecompressesEachValueOnce) {
+  Store store;
+  constexpr uint64_t kCount = 2000;
+  for (uint64_t name = 0; name < kCount; ++name) {
+    store.run(txn(put(std::to_string(name), document(1, name, name * 7 % kCount, 2000))));
+  }
+  const auto cost_of_sort = [&] {
+    const RangeRequest request{
+        .key = Bytes(Span::kToTheEnd), .range_end = Bytes(Span::kToTheEnd), .sort_target = SortTarget::value};
+    RangeResponse response;
+    Budget budget(INT32_MAX);
+    size_t looked_at = 0;
+    EXPECT_TRUE(Range(store.keyspace, request, {}, &response).prepare(budget, &looked_at));
+    return INT32_MAX - budget.left();
+  };
+  const int64_t plain = cost_of_sort();
+  store.settle();
+  Budget one(0);
+  store.keyspace.copy_of(*store.keyspace.find("1"), one);
+  EXPECT_NEAR(static_cast<double>(cost_of_sort() - plain) / static_cast<double>(-one.left()), kCount, kCount / 10);
 }
 
 TEST(PackerTest, ASnapshotKeepsTheValuesWhoseNewBaseItLacks) {
