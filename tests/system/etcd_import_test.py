@@ -24,6 +24,7 @@ from collections.abc import Callable, Iterator
 from harness.cases import expect
 from harness.cell import HOST, free_ports, wait_for
 from harness.certificates import Authority
+from harness.documents import write_documents
 from harness.etcd_copies import both, expect_equal
 from harness.keys_cell import DEADLINE_S, EVERYTHING, Api, KeysCell, run_short_or_long, running_etcd
 from harness.timing import hang_guard
@@ -267,6 +268,23 @@ def too_little_room() -> None:
             imported(source.url, cell, "--prefix", "/compressible/", says="5 keys")
 
 
+def room_that_a_dry_run_asks_for() -> None:
+    with KeysCell(1, settings={"conclave.memory.tree_bytes_max": 1 << 20}) as cell:
+        with running_etcd(cell.directory) as source:
+            cell.start()
+            cell.wait_open()
+            write_documents(source, range(3000))
+            said = imported(source.url, cell, "--dry-run", says="but the cell has room for", code=1)
+            needed, room = map(int, re.findall(r"need (\d+) bytes, but the cell has room for (\d+)", said)[0])
+            cell.stop()
+            cell.settings["conclave.memory.tree_bytes_max"] += needed - room
+            cell.configure(cell.replicas[1])
+            cell.start()
+            cell.wait_open()
+            imported(source.url, cell, "--dry-run", says="would import 3000 keys")
+            imported(source.url, cell)
+
+
 def short_leases() -> None:
     """Leases of 2 s live through an import of 6 s, in which the replica in use stands still."""
     with both(3) as (source, cell):
@@ -308,5 +326,5 @@ def large() -> str:
 
 
 if __name__ == "__main__":
-    sys.exit(run_short_or_long([whole, changes, running_reader, secured, between_cells, mistakes, too_little_room],
-                               [short_leases, large], __doc__))
+    sys.exit(run_short_or_long([whole, changes, running_reader, secured, between_cells, mistakes, too_little_room,
+                                room_that_a_dry_run_asks_for], [short_leases, large], __doc__))

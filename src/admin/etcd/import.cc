@@ -232,8 +232,10 @@ std::string_view advice_on_room(const std::optional<api::ImportStepResponse>& ro
 }
 
 Outcome<> Import::check_room() {
-  const uint64_t needed = estimate_.bytes();
-  if (!room_ || needed <= room_->bytes_max) return {};
+  if (!room_) return {};
+  // The replicas train other dictionaries than the estimate, and have not compressed the latest batches yet.
+  const uint64_t needed = estimate_.bytes() + (room_->counts_compressed ? estimate_.bytes() / 16 + 3 * kBatchBytes : 0);
+  if (needed <= room_->bytes_max) return {};
   return end_with(Exit::failed, fmt::format("the keys need {} bytes, but the cell has room for {}: {}", needed,
                                             room_->bytes_max, advice_on_room(room_)));
 }
