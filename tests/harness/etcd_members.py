@@ -158,8 +158,8 @@ class Member:
 class Cluster:
     """With `tls`, peers and clients need certificates. `settings` are more flags for every member."""
 
-    def __init__(self, size=3, tls=False, settings=None):
-        self.directory = pathlib.Path(tempfile.mkdtemp(prefix="conclave-etcd-members-"))
+    def __init__(self, size=3, tls=False, settings=None, directory=None):
+        self.directory = pathlib.Path(tempfile.mkdtemp(prefix="conclave-etcd-members-", dir=directory))
         self.settings, self.tls, self.created = dict(settings or {}), None, []
         if tls:
             self.use_tls()

@@ -10,14 +10,18 @@ import json
 import os
 import re
 import shutil
+import subprocess
 import sys
 
 from harness.cases import expect, run_chosen
-from harness.cell import wait_for
+from harness.cell import conclave_binary, wait_for
 from harness.commands import incarnation_in
 from harness.documents import check_documents, document, metric, write_documents
+from harness.etcd_members import CONCLAVE, ETCD_35, Cluster
 from harness.keys_cell import DEADLINE_S, EVERYTHING, KeysCell
+from harness.step_killer import build_killer
 from harness.superuser import AS_SUPER, SUPER_DIGEST
+from memory_limit.cgroup import MemoryGroup
 
 LIMIT = 4 << 20
 COUNT = 2000
@@ -115,8 +119,73 @@ def data_that_stops_compressing_is_refused():
         wait_for(lambda: not write_documents(api, range(1)), DEADLINE_S, "writes resume")
 
 
+def rollback_fits_into_etcds_quota():
+    """These values take a little over two pages each, and 16 MiB hold about 1,750 of them."""
+    with Cluster(1, settings={"quota-backend-bytes": 16 << 20}) as cluster:
+        member, = cluster.members
+
+        def write(numbers):
+            for first in numbers[::50]:
+                member.api.call("kv/txn", success=[{"request_put": {"key": b"%04d" % number, "value": bytes(8300)}}
+                                                   for number in range(first, first + 50)])
+
+        cluster.begin(CONCLAVE)
+        write(range(1900))
+        said = member.roll_back(code=1)
+        expect("raise --quota-backend-bytes" in said, said)
+        member.api.call("kv/deleterange", key=b"1600", range_end=b"9")
+        write(range(1600))
+        member.roll_back()
+        cluster.stop()
+        cluster.begin(ETCD_35)
+        revision = member.api.put(b"new")
+        expect(member.api.call("kv/range", **EVERYTHING, count_only=True, revision=revision - 2)["count"] == "1600",
+               "etcd lacks keys")
+
+
+def etcds_files_exceed_the_memory():
+    """The files are in /var/tmp, because those in a tmpfs would count as memory."""
+    with Cluster(1, settings={"quota-backend-bytes": 1 << 30}, directory="/var/tmp") as cluster:
+        member, = cluster.members
+        group = MemoryGroup("rollback", 128 << 20)
+        try:
+            member.prefix = group.command([])
+            cluster.begin(CONCLAVE)
+            for number in range(130):
+                member.api.put(b"%03d" % number, bytes(1 << 20))
+            member.roll_back()
+            cluster.stop()
+            command = [conclave_binary(), "etcd", "snapshot", "keys.db", "--data-dir", member.data_dir]
+            code = subprocess.run(group.command(command), cwd=cluster.directory, check=False).returncode
+            expect(code == 0, f"the snapshot command has ended with {code}")
+        finally:
+            cluster.kill()
+            group.remove()
+
+
+def restart_before_the_first_snapshot():
+    """Such a member loads etcd's database again, which must heed the memory limit as it did the first time."""
+    with Cluster(1) as cluster:
+        member, = cluster.members
+        cluster.begin(ETCD_35)
+        for number in range(14):
+            member.api.put(b"%02d" % number, os.urandom(1 << 20) if number < 2 else bytes(1 << 20))
+        cluster.stop()
+        member.prefix = ["env", f"LD_PRELOAD={build_killer(cluster.directory, 'snapshot-')}"]
+        (member.directory / "kill-at").write_text("1")
+        cluster.start(CONCLAVE)
+        member.expect_exit(None, "killed at step 1")
+        member.settings["quota-backend-bytes"] = 2 << 20
+        cluster.start(CONCLAVE)
+        member.expect_exit(1, "more than the limit of 2 MiB")
+        member.settings["quota-backend-bytes"] = 8 << 20
+        cluster.begin(CONCLAVE)
+        expect(member.api.call("kv/range", **EVERYTHING, count_only=True)["count"] == "14", "keys are missing")
+
+
 CASES = {case.__name__: case for case in (reads_and_status, restart_and_catch_up, backup_and_restore,
-                                          data_that_stops_compressing_is_refused)}
+                                          data_that_stops_compressing_is_refused, rollback_fits_into_etcds_quota,
+                                          etcds_files_exceed_the_memory, restart_before_the_first_snapshot)}
 
 if __name__ == "__main__":
     sys.exit(run_chosen(CASES, __doc__))

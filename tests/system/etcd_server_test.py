@@ -19,7 +19,6 @@ import sys
 from harness.cases import expect, run_chosen
 from harness.cell import HOST, conclave_binary, wait_for
 from harness.debian_packages import etcd_program
-from harness.documents import metric
 from harness.etcd_members import (CONCLAVE, CONCLAVE_AS_ETCD, DEADLINE_S, ETCD_34, ETCD_35, FLAGS, VARIABLES, YAML,
                                   Cluster)
 from harness.etcdctl import Etcdctl
@@ -223,20 +222,6 @@ def new_cluster():
         first.wait_waiting("has lost its data")
 
 
-def rollback_needs_the_uncompressed_size():
-    with Cluster(1, settings={"quota-backend-bytes": str(8 << 20)}) as cluster:
-        member, = cluster.members
-        cluster.begin(CONCLAVE)
-        for number in range(12):
-            member.api.put(b"%02d" % number, bytes(1 << 20))
-        said = member.roll_back(code=1)
-        expect("raise --quota-backend-bytes" in said, said)
-        member.api.call("kv/deleterange", key=b"04", range_end=b"99")
-        member.api.call("kv/compaction", revision=member.api.put(b"last"))
-        wait_for(lambda: metric(member.api, "conclave_etcd_uncompressed_bytes") < 8 << 20, DEADLINE_S, "the sweep")
-        member.roll_back()
-
-
 def lost_security_settings():
     """Each is refused in every form before any file changes, and the member starts once the loss is accepted."""
     with Cluster(1, tls=True) as cluster:
@@ -424,8 +409,7 @@ CASES = {**{f"from {etcd}, {kind}": functools.partial(move_and_return, etcd, sec
             for etcd in (ETCD_34, ETCD_35) for kind, secure in (("plain", False), ("with TLS and logins", True))},
          **{case.__name__: case
             for case in (new_cluster, lost_security_settings, commands_without_options, restored_snapshots,
-                         recovery_without_quorum, misplaced_restores, separate_directories,
-                         rollback_needs_the_uncompressed_size)}}
+                         recovery_without_quorum, misplaced_restores, separate_directories)}}
 
 if __name__ == "__main__":
     sys.exit(run_chosen(CASES, __doc__))

@@ -11,12 +11,13 @@
 namespace conclave::takeover {
 
 MemberPart::MemberPart(os::World& world, server::ReplicaPart& replica, const Directory& directory, Record record,
-                       bool peers_use_tls)
+                       bool peers_use_tls, uint64_t quota_bytes)
     : world_(world),
       replica_(replica),
       directory_(directory),
       record_(std::move(record)),
-      peers_use_tls_(peers_use_tls) {}
+      peers_use_tls_(peers_use_tls),
+      quota_bytes_(quota_bytes) {}
 
 Result<> MemberPart::start() {
   world_.peers()->report_with([this] {
@@ -28,7 +29,7 @@ Result<> MemberPart::start() {
                           .serves = replica_.replica().serving(),
                           .is_rolled_back = rollback_->is_complete()});
   });
-  rollback_ = std::make_unique<Rollback>(world_.env(), worker_, replica_.replica(), directory_, record_,
+  rollback_ = std::make_unique<Rollback>(world_.env(), worker_, replica_.replica(), directory_, record_, quota_bytes_,
                                          [this] { return members(); });
   tick();
   return {};

@@ -13,7 +13,7 @@ class MemberPart final : public server::Part {
  public:
   // References outlive *this.
   MemberPart(os::World& world, server::ReplicaPart& replica, const Directory& directory, Record record,
-             bool peers_use_tls);
+             bool peers_use_tls, uint64_t quota_bytes);
   ~MemberPart() override { world_.loop().cancel(timer_); }
 
   Result<> start() override;
@@ -28,6 +28,7 @@ class MemberPart final : public server::Part {
   const Directory& directory_;
   Record record_;
   const bool peers_use_tls_;
+  const uint64_t quota_bytes_;
   os::Worker worker_{world_.loop(), "etcd-files"};
   std::unique_ptr<Rollback> rollback_;
   bool has_retired_database_ = false;

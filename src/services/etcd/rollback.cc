@@ -22,7 +22,7 @@ namespace fs = std::filesystem;
 constexpr Duration kLookInterval = Duration::millis(100);
 constexpr Duration kRetryAfter = Duration::seconds(5);
 constexpr std::string_view kRolledBack = "rolled back";  // It takes the place of the member's URLs.
-constexpr uint64_t kHistoryBytesMax = 256 << 20;         // It counts against etcd's quota.
+constexpr uint64_t kHistoryBytesMax = 256 << 20;
 constexpr size_t kQueuedBytesMax = 16 << 20;
 // The cell may hold elections, and serve, between the request and the seal.
 constexpr uint64_t kTermsAhead = 1 << 16, kEntriesAhead = 1 << 24;
@@ -76,12 +76,14 @@ class Rollback::Output {
 };
 
 Rollback::Rollback(const env::World& world, env::Worker& worker, replica::ReplicaPort& replica,
-                   const Directory& directory, const Record& record, std::function<Members()> members)
+                   const Directory& directory, const Record& record, uint64_t quota_bytes,
+                   std::function<Members()> members)
     : world_(world),
       worker_(worker),
       replica_(replica),
       directory_(directory),
       identity_{record.member, record.cluster},
+      quota_bytes_(quota_bytes),
       members_(std::move(members)),
       progress_(record.is_rolled_back ? Progress::written : Progress::idle) {
   std::error_code ignored;  // Nobody waits for a request from before this start.
@@ -132,6 +134,18 @@ std::optional<Rollback::Seal> Rollback::seal() const {
   return find(seal.members, identity_.member_id) != nullptr ? std::optional(seal) : std::nullopt;
 }
 
+// etcd stores the values uncompressed. Their plain size in memory is an upper bound for its file.
+uint64_t Rollback::current_bytes() const {
+  const keys::Sizes plain = replica_.state().keyspace().sizes(keys::Measure::plain);
+  return plain.total - plain.history;
+}
+
+// The history gets at most half of the remaining quota, so that etcd has room for writes.
+uint64_t Rollback::history_bytes() const {
+  const uint64_t room = quota_bytes_ - std::min(quota_bytes_, current_bytes());
+  return std::min({replica_.state().keyspace().sizes(keys::Measure::plain).history, kHistoryBytesMax, room / 2});
+}
+
 std::optional<std::string> Rollback::objection() const {
   const keys::Keyspace& keyspace = replica_.state().keyspace();
   if (!replica_.serving()) return "this replica does not serve: check it with `conclave status`";
@@ -153,16 +167,13 @@ std::optional<std::string> Rollback::objection() const {
   if (replica_.state().node_count() > state::Service().node_count()) {
     return "the cell has ZooKeeper nodes, which etcd cannot hold: delete them";
   }
-  // etcd stores the values uncompressed. The cell's memory limit stands for its quota.
-  const keys::Sizes plain = keyspace.sizes(keys::Measure::plain);
-  const uint64_t bytes = plain.total - plain.history + std::min(plain.history, kHistoryBytesMax);
-  const uint64_t quota = world_.executor.memory().limits().state;
-  if (quota != 0 && bytes > quota + quota / 10) {
+  if (current_bytes() > quota_bytes_ - quota_bytes_ / 20) {
     return fmt::format(
-        "the keys take {} MiB uncompressed, more than the quota of {} MiB: raise --quota-backend-bytes on all members, "
-        "or delete keys",
-        (bytes >> 20) + 1, quota >> 20);
+        "the keys take {} MiB uncompressed, which leaves etcd no room in its quota of {} MiB: raise "
+        "--quota-backend-bytes on all members, or delete keys",
+        (current_bytes() >> 20) + 1, quota_bytes_ >> 20);
   }
+  const uint64_t bytes = current_bytes() + history_bytes();
   if (const uint64_t free = world_.files.free_bytes().value_or(UINT64_MAX); free < bytes) {
     return fmt::format("etcd's database needs {} MiB, but this disk has {} MiB free: add disk space on all members",
                        (bytes >> 20) + 1, free >> 20);
@@ -176,7 +187,7 @@ void Rollback::begin() {
       {"index", replica_.status().applied.value + kEntriesAhead},
       {"term", replica_.state().last_zxid().epoch().value + kTermsAhead},
       {"members", to_json(members_())},
-      {"historyFrom", replica_.state().keyspace().compaction_for(kHistoryBytesMax, keys::Measure::plain)}};
+      {"historyFrom", replica_.state().keyspace().compaction_for(history_bytes(), keys::Measure::plain)}};
   announce(keys::kClosureMember, std::string(keys::kClosedForRollback) + json_text(json));
 }
 

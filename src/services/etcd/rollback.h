@@ -25,9 +25,9 @@ inline constexpr std::string_view kRefused = "refused", kRunning = "running", kD
 
 class Rollback {
  public:
-  // References outlive *this.
+  // References outlive *this. `quota_bytes` is the size beyond which etcd refuses writes.
   Rollback(const env::World& world, env::Worker& worker, replica::ReplicaPort& replica, const Directory& directory,
-           const Record& record, std::function<Members()> members);
+           const Record& record, uint64_t quota_bytes, std::function<Members()> members);
   ~Rollback() { world_.executor.cancel(timer_); }
   Rollback(const Rollback&) = delete;
   Rollback& operator=(const Rollback&) = delete;
@@ -48,6 +48,8 @@ class Rollback {
   void tick();
   void look_for_request();
   std::optional<Seal> seal() const;
+  uint64_t current_bytes() const;
+  uint64_t history_bytes() const;
   std::optional<std::string> objection() const;
   void begin();
   void announce(uint8_t member, std::string text);
@@ -63,6 +65,7 @@ class Rollback {
   replica::ReplicaPort& replica_;
   const Directory& directory_;
   const api::WalMetadata identity_;
+  const uint64_t quota_bytes_;
   const std::function<Members()> members_;
 
   std::string request_;  // the number of the latest

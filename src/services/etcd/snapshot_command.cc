@@ -49,11 +49,11 @@ Result<> write_snapshot(const backup::HeldState& held, const std::filesystem::pa
   const std::string name = path.filename(), unfinished = name + ".part";
   const auto file = env::create_with_directory(**files, unfinished);
   if (!file) return std::unexpected(file.error());
-  for (Budget budget = Budget::unlimited(); !database.prepare(budget);) {
-  }
+  const Budget slice(10'000'000);  // It bounds the part of the file that is in memory.
+  for (Budget budget = slice; !database.prepare(budget);) budget = slice;
   bolt::Sha256 hash;
   for (uint64_t size = 0; database.bytes_left() > 0;) {
-    Budget budget(10'000'000);
+    Budget budget = slice;
     Bytes bytes = database.next(budget);
     hash.add(bytes);
     if (database.bytes_left() == 0) bytes += hash.finish();

@@ -256,7 +256,12 @@ class Start {
       data_ = *std::move(data);
     }
     const Plan& plan = *record_->plan;
-    const auto state = data_->state_at(plan.index, record_->entries, UINT64_MAX);
+    const uint64_t limit = configuration_.memory.tree_bytes_max;
+    const auto state = data_->state_at(plan.index, record_->entries, limit == 0 ? UINT64_MAX : limit);
+    if (!state && state.error().kind == ErrorKind::limit) {
+      return fail(ErrorKind::limit,
+                  state.error().message + ": raise --quota-backend-bytes and the memory of the process");
+    }
     if (!state || (*state)->keyspace().digest() != plan.digest) {
       return fail(ErrorKind::corrupt,
                   fmt::format("the replica has no snapshot yet, and etcd's files have changed since the cell began: {}",
@@ -286,7 +291,7 @@ class Start {
     }
     const auto make_part = [this, &world](server::ReplicaPart& replica) {
       return std::make_unique<MemberPart>(world, replica, directory_, *record_,
-                                          find(record_->members, record_->member)->peer().tls);
+                                          find(record_->members, record_->member)->peer().tls, settings_.quota_bytes);
     };
     return server::Inheritance{.state = *std::move(first), .clients = {}, .more = make_part};
   }

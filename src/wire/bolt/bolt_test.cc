@@ -45,13 +45,19 @@ Result<Records> read_all(BytesView file, BytesView bucket = "full") {
 
 TEST(BoltTest, TreesOfEveryHeightAreReadBack) {
   for (const int leaves : {0, 1, 2, 100, 101, 102, 103, 202, 10'203}) {
-    const Records all = records(leaves, 8200);
+    const Records all = records(leaves, 12'100);
     const Bytes file = file_of(all);
     EXPECT_TRUE(read_all(file) == all) << leaves;
     EXPECT_TRUE(read_all(file, "empty") == Records());
   }
   const Records large = records(3, 100'000), small = records(5000, 1);
   EXPECT_TRUE(read_all(file_of(large)) == large && read_all(file_of(small)) == small);
+}
+
+TEST(BoltTest, PaddingTakesLittleOfTheFile) {
+  for (const size_t bytes : {2100U, 6200U, 8200U, 16'500U, 33'000U}) {
+    EXPECT_LT(file_of(records(1000, bytes)).size(), 1000 * bytes * 11 / 10) << bytes;
+  }
 }
 
 TEST(BoltTest, DamageAndTruncationAreNamed) {

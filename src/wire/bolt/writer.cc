@@ -6,7 +6,8 @@
 namespace conclave::bolt {
 namespace {
 
-// Values of a few kilobytes would leave much of a single page unused.
+// Values of a few kilobytes would leave much of a single page unused. A leaf grows beyond this size while over a
+// sixteenth of it would be padding, which counts against etcd's quota.
 constexpr size_t kLeafBytes = 4 * Writer::kPageBytes;
 constexpr size_t kChildrenPerBranch = 100;
 
@@ -28,8 +29,9 @@ void append_page(uint64_t number, uint16_t kind, size_t count, BytesView element
 }  // namespace
 
 void Writer::add(BytesView key, BytesView value) {
-  const size_t bytes = kHeaderBytes + (records_.size() + 1) * kElementBytes + data_.size() + key.size() + value.size();
-  if (bytes > kLeafBytes && !records_.empty()) write_leaf();
+  const size_t bytes = kHeaderBytes + records_.size() * kElementBytes + data_.size();
+  const bool fills_its_pages = pages_for(bytes) * kPageBytes <= bytes + bytes / 16;
+  if (fills_its_pages && bytes + kElementBytes + key.size() + value.size() > kLeafBytes) write_leaf();
   records_.push_back({static_cast<uint32_t>(key.size()), static_cast<uint32_t>(value.size())});
   data_.append(key).append(value);
 }

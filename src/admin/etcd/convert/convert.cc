@@ -80,6 +80,9 @@ Result<MemberSettings> read_member_settings(const Sources& sources, const settin
     member.client_urls += (member.client_urls.empty() ? "" : ",") + url.text();
   }
   member.forces_new_cluster = c.boolean("force-new-cluster");
+  constexpr uint64_t kDefaultQuota = uint64_t{2} << 30;
+  const int64_t quota = c.number("quota-backend-bytes");
+  member.quota_bytes = quota < 0 ? UINT64_MAX : quota == 0 ? kDefaultQuota : static_cast<uint64_t>(quota);
   read_initial_cluster(c, &member);
   std::string errors;
   for (const settings::Problem& problem : problems.sorted()) {

@@ -50,6 +50,7 @@ struct MemberSettings {
   std::string wal_dir;  // empty: the usual place
   std::string client_urls;
   bool forces_new_cluster = false;
+  uint64_t quota_bytes = 0;  // of etcd's database
   // These count only while the data directory is empty.
   std::map<std::string, std::vector<std::string>> initial_cluster;  // The peer URLs by name; empty with discovery.
   std::string token;
