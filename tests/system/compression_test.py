@@ -119,6 +119,22 @@ def data_that_stops_compressing_is_refused():
         wait_for(lambda: not write_documents(api, range(1)), DEADLINE_S, "writes resume")
 
 
+def compaction_returns_memory():
+    """With this much memory, the allocator normally keeps free pages."""
+    with KeysCell(1, settings={"conclave.memory.bytes": 2 << 30}) as cell:
+        cell.start()
+        cell.wait_open()
+        api, value = cell.api(), os.urandom(8000)
+        for first in range(0, 24_000, 120):
+            api.call("kv/txn", success=[{"request_put": {"key": b"%05d" % number, "value": value}}
+                                        for number in range(first, first + 120)])
+        before = metric(api, "conclave_memory_resident_bytes")
+        api.call("kv/deleterange", key=b"00000", range_end=b"23000")
+        api.call("kv/compaction", revision=api.put(b"last"))
+        wait_for(lambda: metric(api, "conclave_memory_resident_bytes") < before - (130 << 20), DEADLINE_S,
+                 "the memory of 175 MiB of values returns")
+
+
 def rollback_fits_into_etcds_quota():
     """These values take a little over two pages each, and 16 MiB hold about 1,750 of them."""
     with Cluster(1, settings={"quota-backend-bytes": 16 << 20}) as cluster:
@@ -185,7 +201,8 @@ def restart_before_the_first_snapshot():
 
 CASES = {case.__name__: case for case in (reads_and_status, restart_and_catch_up, backup_and_restore,
                                           data_that_stops_compressing_is_refused, rollback_fits_into_etcds_quota,
-                                          etcds_files_exceed_the_memory, restart_before_the_first_snapshot)}
+                                          etcds_files_exceed_the_memory, restart_before_the_first_snapshot,
+                                          compaction_returns_memory)}
 
 if __name__ == "__main__":
     sys.exit(run_chosen(CASES, __doc__))

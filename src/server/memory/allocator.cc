@@ -74,9 +74,9 @@ Allocator::Allocator(size_t huge_bytes)
   call<decltype(mi_option_set)>("mi_option_set", kReturnDelay, usual_delay_ms_);
 }
 
-void Allocator::set_thrifty(bool is_thrifty) const {
-  call<decltype(mi_option_set)>("mi_option_set", kReturnDelay, is_thrifty ? 0 : usual_delay_ms_);
-  if (uses_huge_pages_) allow_huge_pages(!is_thrifty);
+void Allocator::set_mode(bool is_thrifty, bool is_releasing) {
+  call<decltype(mi_option_set)>("mi_option_set", kReturnDelay, is_thrifty || is_releasing ? 0 : usual_delay_ms_);
+  if (std::exchange(is_thrifty_, is_thrifty) != is_thrifty && uses_huge_pages_) allow_huge_pages(!is_thrifty);
 }
 
 void Allocator::trim() {

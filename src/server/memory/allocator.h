@@ -12,7 +12,8 @@ class Allocator {
   explicit Allocator(size_t huge_bytes);
 
   // While it is thrifty, free pages are returned to the kernel at once, and no new huge pages are used.
-  void set_thrifty(bool is_thrifty) const;
+  // `is_releasing` has only the first effect.
+  void set_mode(bool is_thrifty, bool is_releasing);
   // Returns what the calling thread's heap has cached, and the free memory that all threads share. The kernel takes
   // about 150 ms for each GiB, so a thread with a large heap leaves this to another one.
   static void trim();
@@ -23,6 +24,7 @@ class Allocator {
 
  private:
   bool uses_huge_pages_;
+  bool is_thrifty_ = false;
   long usual_delay_ms_ = 0;
 };
 

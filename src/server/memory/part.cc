@@ -38,12 +38,38 @@ MemoryPart::MemoryPart(const MemorySettings& settings, std::shared_ptr<MemoryLim
       refusals_(std::move(refusals)),
       allocator_(huge_bytes_for(settings, is_witness)) {}
 
+MemoryPart::~MemoryPart() {
+  if (looks_ > 0) replica_.replica().remove_observer(this);
+  world_.loop().cancel(timer_);
+}
+
 Result<> MemoryPart::start() {
   if (settings_.tree_bytes_max == 0) {
     log::warning("memory", "the tree has no memory limit, because the available memory could not be determined",
                  {{"help", "set memory.bytes"}});
   }
   return {};
+}
+
+void MemoryPart::begin() {
+  if (is_witness_) return give_back();
+  replica_.replica().add_observer(this);
+  look();
+}
+
+// mimalloc 2.0 returns a page that it has once kept only when it next works near it, and not even in trim(). So before
+// a compaction or compression frees much memory, the allocator is told to keep none of it.
+bool MemoryPart::has_much_to_free() const {
+  constexpr uint64_t kBytesMin = 48 << 20;  // more than the values that normally wait for compression
+  const keys::Keyspace& keyspace = replica_.replica().state().keyspace();
+  return keyspace.memory_bytes() > keyspace.settled_bytes() + kBytesMin;
+}
+
+// A sweep can end before the next look().
+void MemoryPart::on_applied(const state::Applied& /*applied*/) {
+  if (is_releasing_ || !replica_.replica().state().keyspace().can_sweep() || !has_much_to_free()) return;
+  is_releasing_ = true;
+  allocator_.set_mode(decision_.is_thrifty, is_releasing_);
 }
 
 // The warning ends a tenth below where it began, so that a tree near that size does not fill the log.
@@ -79,7 +105,15 @@ void MemoryPart::govern() {
   const bool was_thrifty = std::exchange(decision_, governor_.decide(sample)).is_thrifty;
   account.set_limits(decision_.limits);
   limit_->lower_to(decision_.tree_bytes_max);
-  if (decision_.is_thrifty != was_thrifty) allocator_.set_thrifty(decision_.is_thrifty);
+  // A running snapshot takes over compacted versions, and frees them later.
+  const bool is_freeing =
+      replica_.replica().state().keyspace().can_sweep() || account.used(env::Use::snapshots) > (size_t{1} << 20);
+  const bool was_releasing = is_releasing_;
+  is_releasing_ =
+      decision_.defragments || sample.is_defragmenting || has_much_to_free() || (was_releasing && is_freeing);
+  if (decision_.is_thrifty != was_thrifty || is_releasing_ != was_releasing) {
+    allocator_.set_mode(decision_.is_thrifty, is_releasing_);
+  }
   wants_trim_ |= decision_.trims;
   if (wants_trim_ && !is_trimming_) trim();
   if (decision_.defragments) {

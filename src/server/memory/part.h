@@ -20,15 +20,15 @@ namespace conclave::server {
 // Returns the argument for an Allocator.
 size_t huge_bytes_for(const MemorySettings& settings, bool is_witness);
 
-class MemoryPart final : public Part {
+class MemoryPart final : public Part, private replica::ReplicaObserver {
  public:
   // References outlive *this.
   MemoryPart(const MemorySettings& settings, std::shared_ptr<MemoryLimit> limit, bool is_witness, os::World& world,
              ReplicaPart& replica, NetworkPart& network, std::shared_ptr<const WriteRefusals> refusals);
-  ~MemoryPart() override { world_.loop().cancel(timer_); }
+  ~MemoryPart() override;
 
   Result<> start() override;
-  void begin() override { is_witness_ ? give_back() : look(); }
+  void begin() override;
   void describe(wire::admin::ReplicaStatus* status) const override;
   bool refuses_connections() const override;
   // Returns whether the state has exceeded the limit ever since the start.
@@ -36,6 +36,11 @@ class MemoryPart final : public Part {
   std::vector<PartFigures> figures() const override;
 
  private:
+  void on_applied(const state::Applied& applied) override;
+  void on_state_replaced() override {}
+  void on_serving_changed(bool /*serving*/) override {}
+
+  bool has_much_to_free() const;
   void look();
   void govern();
   void trim();
@@ -56,6 +61,7 @@ class MemoryPart final : public Part {
   uint64_t looks_ = 0;
   uint64_t defragmentations_ = 0;
   Instant quiet_until_{0};  // about fragmentation
+  bool is_releasing_ = false;
   bool wants_trim_ = false;
   bool is_trimming_ = false;
   bool warned_ = false;

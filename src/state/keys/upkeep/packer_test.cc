@@ -143,7 +143,7 @@ TEST(PackerTest, ASortByValueDecompressesEachValueOnce) {
   store.settle();
   Budget one(0);
   store.keyspace.copy_of(*store.keyspace.find("1"), one);
-  EXPECT_NEAR(static_cast<double>(cost_of_sort() - plain) / static_cast<double>(-one.left()), kCount, kCount / 10);
+  EXPECT_NEAR(static_cast<double>(cost_of_sort() - plain) / static_cast<double>(-one.left()), kCount, kCount * 0.1);
 }
 
 TEST(PackerTest, ASnapshotKeepsTheValuesWhoseNewBaseItLacks) {
