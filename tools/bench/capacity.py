@@ -36,7 +36,9 @@ COLD_AFTER_MS = 12_000  # By then, the server has had the time to compress a val
 
 @contextlib.contextmanager
 def etcd_member(program: str, quota: int) -> Iterator[Side]:
-    with EtcdEnsemble(program, ["--quota-backend-bytes", str(quota)], replicas=1, directory=DISK) as etcd:
+    # A transaction has 100 pods, so with its default of 100,000 entries, etcd would keep the whole log in memory too.
+    flags = ["--quota-backend-bytes", str(quota), "--snapshot-count", "1000"]
+    with EtcdEnsemble(program, flags, replicas=1, directory=DISK) as etcd:
         etcd.start()
         etcd.wait_serving()
         yield Side(f"etcd {ask(etcd.hosts(1), 'maintenance/status', {})['version']}", etcd)
@@ -74,7 +76,7 @@ def million(arguments: argparse.Namespace) -> list[Target]:
     members = [cell_side("Conclave", replicas=1)]
     if arguments.release:
         members.append(cell_side("former release", arguments.release, replicas=1,
-                                 settings={"conclave.memory.bytes": room}))
+                                 settings={"conclave.memory.bytes": room, "conclave.etcd.history_min_ms": "1h"}))
     if arguments.etcd != "none":
         members.append(etcd_member(arguments.etcd or etcd_program(), room))
     results = {}
