@@ -39,6 +39,12 @@ go_tests() {
   return "${PIPESTATUS[0]}"
 }
 
+has_new_node() {
+  local version
+  version="$(node -p process.versions.node)"
+  ((${version%%.*} >= 26)) || skip page "Node.js 26 is needed, but this is $version"
+}
+
 # Types of the page, and the tests beside its sources (*_test.ts).
 page_tests() {
   local out="$ROOT/build/page"

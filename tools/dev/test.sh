@@ -18,7 +18,7 @@ build_tests() {
 }
 
 script_tests() {
-  can_run page tsc node && check "page" page_tests
+  can_run page tsc node && has_new_node && check "page" page_tests
   phase "tests of the tools" python_tests tools tools
   can_test_python_client && phase "tests of the Python client" python_tests client-python clients/python/tests
   can_run client-go go protoc && phase "tests of the Go client" counted_tests client-go go_tests
