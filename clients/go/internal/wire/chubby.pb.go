@@ -2881,7 +2881,9 @@ type Again struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	Epoch uint64 `protobuf:"varint,1,opt,name=epoch,proto3" json:"epoch,omitempty"` // of the master, if the proxy has already found one again; otherwise 0
+	// The master's epoch, or 0 if the proxy has no master yet, or has not heard from the former one for a sixth of the
+	// client's lease.
+	Epoch uint64 `protobuf:"varint,1,opt,name=epoch,proto3" json:"epoch,omitempty"`
 }
 
 func (x *Again) Reset() {
