@@ -31,9 +31,6 @@ def systemd(page: Page, machines: list[Machine]) -> None:
     page.type_at_once(machines)
     page.type(one)
     page.type(one)
-    one.type("mkdir -m 777 /mnt/backups")
-    page.type(one)
-    page.type(one)
 
 
 def upgrades(page: Page, machines: list[Machine]) -> None:
@@ -213,7 +210,6 @@ def security(page: Page, machines: list[Machine]) -> None:
     settings.append("[tls]\n" + page.take("toml").text)
     start_cell(machines, *settings)
     expect(one.type("conclave ls / --servers zoo1.example"), "zookeeper")
-    page.take("")  # what the log says
     page.type(one)
     for other in others:
         other.write("/etc/conclave/revoked.pem", one.read("revoked.pem"))
