@@ -39,7 +39,7 @@ MemoryPart::MemoryPart(const MemorySettings& settings, std::shared_ptr<MemoryLim
       allocator_(huge_bytes_for(settings, is_witness)) {}
 
 MemoryPart::~MemoryPart() {
-  if (looks_ > 0) replica_.replica().remove_observer(this);
+  if (is_observing_) replica_.replica().remove_observer(this);
   world_.loop().cancel(timer_);
 }
 
@@ -54,6 +54,7 @@ Result<> MemoryPart::start() {
 void MemoryPart::begin() {
   if (is_witness_) return give_back();
   replica_.replica().add_observer(this);
+  is_observing_ = true;
   look();
 }
 
