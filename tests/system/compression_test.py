@@ -159,6 +159,23 @@ def rollback_fits_into_etcds_quota():
                "etcd lacks keys")
 
 
+def rollback_heeds_the_smallest_quota():
+    with Cluster(3, tls=True) as cluster:
+        first, _, small = cluster.members
+        small.settings["quota-backend-bytes"] = 4 << 20
+        cluster.begin(CONCLAVE)
+        for number in range(50):
+            first.api.put(b"%02d" % number, bytes(100_000))
+        said = first.roll_back(code=1)
+        expect(f"quota of 4 MiB on the member {small.name}" in said, said)
+        first.api.call("kv/deleterange", key=b"20", range_end=b"9")
+        first.roll_back()
+        cluster.stop()
+        cluster.begin(ETCD_35)
+        small.api.put(b"new")  # A member checks its quota when it receives a write.
+        expect(small.api.call("kv/range", **EVERYTHING, count_only=True)["count"] == "21", "etcd lacks keys")
+
+
 def etcds_files_exceed_the_memory():
     """The files are in /var/tmp, because those in a tmpfs would count as memory."""
     with Cluster(1, settings={"quota-backend-bytes": 1 << 30}, directory="/var/tmp") as cluster:
@@ -201,8 +218,8 @@ def restart_before_the_first_snapshot():
 
 CASES = {case.__name__: case for case in (reads_and_status, restart_and_catch_up, backup_and_restore,
                                           data_that_stops_compressing_is_refused, rollback_fits_into_etcds_quota,
-                                          etcds_files_exceed_the_memory, restart_before_the_first_snapshot,
-                                          compaction_returns_memory)}
+                                          rollback_heeds_the_smallest_quota, etcds_files_exceed_the_memory,
+                                          restart_before_the_first_snapshot, compaction_returns_memory)}
 
 if __name__ == "__main__":
     sys.exit(run_chosen(CASES, __doc__))

@@ -64,6 +64,7 @@ class Peers final : public env::PeerNetwork, private PeerLinkOwner {
 
   // All connections go through `guard` then, which lives as long as the loop runs. Call it before start().
   void protect(PeerGuard& guard) { guard_ = &guard; }
+  PeerGuard* guard() const { return guard_; }
 
   void set_peers(env::PeerTable table) override;
   void start() override;

@@ -12,6 +12,7 @@
 #include "server/process/service_manager.h"
 #include "server/tls/part.h"
 #include "services/etcd/core/agreement.h"
+#include "services/etcd/peer_connections.h"
 #include "wire/http/call.h"
 #include "wire/http/server.h"
 
@@ -24,33 +25,6 @@ constexpr Duration kLogInterval = Duration::seconds(10);
 constexpr Duration kRefusalNotice = Duration::seconds(2);  // for the others to come to the same conclusion
 constexpr Duration kElectionWait = Duration::seconds(5);
 constexpr size_t kReportBytesMax = 64 << 20;
-
-// Makes connections as a replica does, with its certificate.
-class PeerConnections final : public env::Network {
- public:
-  PeerConnections(env::Network& plain, os::PeerGuard* guard) : plain_(plain), guard_(guard) {}
-
-  void connect(const env::Address& address, Duration timeout, Connected done) override {
-    plain_.connect(address, timeout,
-                   alive_.guard([this, host = address.host,
-                                 done = std::move(done)](Result<std::unique_ptr<env::Stream>> stream) mutable {
-                     if (stream && guard_ != nullptr) stream = guard_->connected(*std::move(stream), host, nullptr);
-                     done(std::move(stream));
-                   }));
-  }
-  void resolve(const env::Address& address, Duration timeout, Resolved done) override {
-    plain_.resolve(address, timeout, std::move(done));
-  }
-  Result<std::unique_ptr<env::Listener>> listen(const env::Address&, Accept) override { std::unreachable(); }
-  Result<std::unique_ptr<env::DatagramSocket>> open_datagrams(const env::Address&, Receive) override {
-    std::unreachable();
-  }
-
- private:
-  env::Network& plain_;
-  os::PeerGuard* const guard_;
-  Alive alive_;
-};
 
 std::expected<Report, std::string> report_in(const Result<http::Response>& response) {
   if (!response) {
@@ -83,7 +57,7 @@ class Meeting {
         record_(std::move(arrival.record)),
         former_(std::move(arrival.former)),
         is_joining_(arrival.is_joining),
-        bytes_max_(configuration.memory.tree_bytes_max == 0 ? UINT64_MAX : configuration.memory.tree_bytes_max) {
+        bytes_max_(state_bytes_max(configuration)) {
     own_.nonce = record_ ? find(record_->plan->members, record_->member)->disk : world_.env().entropy.u64() | 1;
     own_.plan = record_ ? record_->plan->hash() : 0;
   }

@@ -24,6 +24,11 @@ struct Arrival {
 Result<std::optional<Record>> meet(process::Process& process, const server::Configuration& configuration,
                                    const Directory& directory, EtcdData& data, Arrival arrival);
 
+// Returns the memory limit for the first state.
+inline uint64_t state_bytes_max(const server::Configuration& configuration) {
+  return configuration.memory.tree_bytes_max == 0 ? UINT64_MAX : configuration.memory.tree_bytes_max;
+}
+
 // Returns the HTTP response with a report.
 Bytes response_with(const Report& report);
 

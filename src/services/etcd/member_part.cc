@@ -27,10 +27,12 @@ Result<> MemberPart::start() {
                           .members = members(),
                           .plan = record_.plan ? record_.plan->hash() : 0,
                           .serves = replica_.replica().serving(),
-                          .is_rolled_back = rollback_->is_complete()});
+                          .is_rolled_back = rollback_->is_complete(),
+                          .room = rollback_->room()});
   });
-  rollback_ = std::make_unique<Rollback>(world_.env(), worker_, replica_.replica(), directory_, record_, quota_bytes_,
-                                         [this] { return members(); });
+  network_.emplace(world_.network(), world_.peers()->guard());
+  rollback_ = std::make_unique<Rollback>(world_.env(), worker_, *network_, replica_.replica(), directory_, record_,
+                                         quota_bytes_, [this] { return members(); });
   tick();
   return {};
 }

@@ -5,6 +5,7 @@
 #include "os/world.h"
 #include "server/replica/part.h"
 #include "services/etcd/directory.h"
+#include "services/etcd/peer_connections.h"
 #include "services/etcd/rollback.h"
 
 namespace conclave::takeover {
@@ -30,6 +31,7 @@ class MemberPart final : public server::Part {
   const bool peers_use_tls_;
   const uint64_t quota_bytes_;
   os::Worker worker_{world_.loop(), "etcd-files"};
+  std::optional<PeerConnections> network_;
   std::unique_ptr<Rollback> rollback_;
   bool has_retired_database_ = false;
   env::TimerId timer_ = 0;

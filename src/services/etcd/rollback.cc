@@ -1,5 +1,6 @@
 #include "services/etcd/rollback.h"
 
+#include <algorithm>
 #include <fmt/format.h>
 #include <utility>
 
@@ -8,6 +9,7 @@
 #include "env/whole_file.h"
 #include "frontend/etcd/core/members.h"
 #include "os/files/files.h"
+#include "os/peers/peer_wire.h"
 #include "os/read_file.h"
 #include "security/login/bcrypt.h"
 #include "services/etcd/core/json_fields.h"
@@ -75,11 +77,12 @@ class Rollback::Output {
   Result<> result_;
 };
 
-Rollback::Rollback(const env::World& world, env::Worker& worker, replica::ReplicaPort& replica,
+Rollback::Rollback(const env::World& world, env::Worker& worker, env::Network& peers, replica::ReplicaPort& replica,
                    const Directory& directory, const Record& record, uint64_t quota_bytes,
                    std::function<Members()> members)
     : world_(world),
       worker_(worker),
+      peers_(peers),
       replica_(replica),
       directory_(directory),
       identity_{record.member, record.cluster},
@@ -116,7 +119,7 @@ void Rollback::look_for_request() {
         is_looking_ = false;
         if (number->empty()) return;
         request_ = *number;
-        if (!seal()) begin();
+        if (!seal()) ask_for_room();
       }));
 }
 
@@ -140,9 +143,11 @@ uint64_t Rollback::current_bytes() const {
   return plain.total - plain.history;
 }
 
-// The history gets at most half of the remaining quota, so that etcd has room for writes.
+// The history gets at most half of the smallest remaining quota, so that etcd has room for writes.
 uint64_t Rollback::history_bytes() const {
-  const uint64_t room = quota_bytes_ - std::min(quota_bytes_, current_bytes());
+  uint64_t quota = quota_bytes_;
+  for (const MemberRoom& one : rooms_) quota = std::min(quota, one.room.quota_bytes);
+  const uint64_t room = quota - std::min(quota, current_bytes());
   return std::min({replica_.state().keyspace().sizes(keys::Measure::plain).history, kHistoryBytesMax, room / 2});
 }
 
@@ -167,22 +172,58 @@ std::optional<std::string> Rollback::objection() const {
   if (replica_.state().node_count() > state::Service().node_count()) {
     return "the cell has ZooKeeper nodes, which etcd cannot hold: delete them";
   }
-  if (current_bytes() > quota_bytes_ - quota_bytes_ / 20) {
-    return fmt::format(
-        "the keys take {} MiB uncompressed, which leaves etcd no room in its quota of {} MiB: raise "
-        "--quota-backend-bytes on all members, or delete keys",
-        (current_bytes() >> 20) + 1, quota_bytes_ >> 20);
-  }
+  return std::nullopt;
+}
+
+std::optional<std::string> Rollback::lack_of_room() const {
   const uint64_t bytes = current_bytes() + history_bytes();
-  if (const uint64_t free = world_.files.free_bytes().value_or(UINT64_MAX); free < bytes) {
-    return fmt::format("etcd's database needs {} MiB, but this disk has {} MiB free: add disk space on all members",
-                       (bytes >> 20) + 1, free >> 20);
+  for (const auto& [member, call, room] : rooms_) {
+    if (current_bytes() > room.quota_bytes - room.quota_bytes / 20) {
+      return fmt::format(
+          "the keys take {} MiB uncompressed, which leaves etcd no room in its quota of {} MiB on the member {}: raise "
+          "--quota-backend-bytes there, or delete keys",
+          (current_bytes() >> 20) + 1, room.quota_bytes >> 20, member.title());
+    }
+    if (room.free_bytes < bytes) {
+      return fmt::format("etcd's database needs {} MiB, but the disk of the member {} has {} MiB free: add disk space",
+                         (bytes >> 20) + 1, member.title(), room.free_bytes >> 20);
+    }
   }
   return std::nullopt;
 }
 
-void Rollback::begin() {
+// The seal ends the service for good, so every member must be able to write etcd's files and to run etcd on them.
+void Rollback::ask_for_room() {
+  rooms_.clear();
   if (const auto why = objection()) return answer(kRefused, *why);
+  for (const Member& member : members_()) {
+    MemberRoom* const asked = &rooms_.emplace_back(member);
+    if (member.id == identity_.member_id) {
+      asked->room = room();
+      continue;
+    }
+    http::Question question{.server = member.peer().address, .target = std::string(os::kMemberReportPath)};
+    asked->call = std::make_unique<http::Call>(world_.executor, peers_, std::move(question),
+                                               std::bind_front(&Rollback::on_room, this, asked));
+  }
+  begin();
+}
+
+void Rollback::on_room(MemberRoom* asked, const Result<http::Response>& response) {
+  const auto report = response ? decode_report(response->body) : std::nullopt;
+  if (!report || report->stage != Stage::cell) {
+    answer(kRefused, fmt::format("the member {} has not reported its free disk space ({}): repeat the command",
+                                 asked->member.title(), response ? "it runs no replica" : response.error().message));
+    return rooms_.clear();
+  }
+  asked->room = report->room;
+  asked->call.reset();
+  begin();
+}
+
+void Rollback::begin() {
+  if (seal() || std::ranges::any_of(rooms_, [](const MemberRoom& one) { return one.call != nullptr; })) return;
+  if (const auto why = objection().or_else([this] { return lack_of_room(); })) return answer(kRefused, *why);
   const nlohmann::json json{
       {"index", replica_.status().applied.value + kEntriesAhead},
       {"term", replica_.state().last_zxid().epoch().value + kTermsAhead},

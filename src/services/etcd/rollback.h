@@ -5,6 +5,7 @@
 #pragma once
 
 #include <functional>
+#include <list>
 #include <memory>
 #include <optional>
 #include <string>
@@ -15,6 +16,7 @@
 #include "replica/replica_port.h"
 #include "services/etcd/directory.h"
 #include "wire/etcd/stored.h"
+#include "wire/http/call.h"
 
 namespace conclave::takeover {
 
@@ -26,14 +28,15 @@ inline constexpr std::string_view kRefused = "refused", kRunning = "running", kD
 class Rollback {
  public:
   // References outlive *this. `quota_bytes` is the size beyond which etcd refuses writes.
-  Rollback(const env::World& world, env::Worker& worker, replica::ReplicaPort& replica, const Directory& directory,
-           const Record& record, uint64_t quota_bytes, std::function<Members()> members);
+  Rollback(const env::World& world, env::Worker& worker, env::Network& peers, replica::ReplicaPort& replica,
+           const Directory& directory, const Record& record, uint64_t quota_bytes, std::function<Members()> members);
   ~Rollback() { world_.executor.cancel(timer_); }
   Rollback(const Rollback&) = delete;
   Rollback& operator=(const Rollback&) = delete;
 
   // All members have announced that they have written etcd's files.
   bool is_complete() const { return is_complete_; }
+  Room room() const { return {quota_bytes_, world_.files.free_bytes().value_or(UINT64_MAX)}; }
 
  private:
   // What all members must write alike.
@@ -41,6 +44,11 @@ class Rollback {
     api::WalSnapshot snapshot;
     Members members;
     int64_t history_from = 0;
+  };
+  struct MemberRoom {
+    Member member;
+    std::unique_ptr<http::Call> call = {};  // until the member has answered
+    Room room = {};
   };
   class Output;
   enum class Progress : uint8_t { idle, writing, written };
@@ -51,6 +59,9 @@ class Rollback {
   uint64_t current_bytes() const;
   uint64_t history_bytes() const;
   std::optional<std::string> objection() const;
+  std::optional<std::string> lack_of_room() const;
+  void ask_for_room();
+  void on_room(MemberRoom* asked, const Result<http::Response>& response);
   void begin();
   void announce(uint8_t member, std::string text);
   void answer(std::string_view outcome, const std::string& message);
@@ -62,6 +73,7 @@ class Rollback {
 
   const env::World world_;
   env::Worker& worker_;
+  env::Network& peers_;
   replica::ReplicaPort& replica_;
   const Directory& directory_;
   const api::WalMetadata identity_;
@@ -70,6 +82,7 @@ class Rollback {
 
   std::string request_;  // the number of the latest
   std::string answered_;
+  std::list<MemberRoom> rooms_;  // for that request
   bool is_looking_ = false, is_announcing_ = false, is_complete_ = false;
   Progress progress_;
   Instant retry_at_{INT64_MIN};

@@ -256,8 +256,7 @@ class Start {
       data_ = *std::move(data);
     }
     const Plan& plan = *record_->plan;
-    const uint64_t limit = configuration_.memory.tree_bytes_max;
-    const auto state = data_->state_at(plan.index, record_->entries, limit == 0 ? UINT64_MAX : limit);
+    const auto state = data_->state_at(plan.index, record_->entries, state_bytes_max(configuration_));
     if (!state && state.error().kind == ErrorKind::limit) {
       return fail(ErrorKind::limit,
                   state.error().message + ": raise --quota-backend-bytes and the memory of the process");

@@ -16,6 +16,12 @@ enum class Stage : uint8_t { empty, etcd, cell };  // what the member's director
 // The hashes by user. They are not part of a digest, because etcd 3.4 salts a password on each member separately.
 using Passwords = std::map<std::string, std::string>;
 
+// What limits the size of the database that a rollback writes on a member.
+struct Room {
+  uint64_t quota_bytes = 0;
+  uint64_t free_bytes = 0;  // on its disk
+};
+
 struct Report {
   Stage stage = Stage::empty;
   uint64_t cluster = 0;
@@ -24,6 +30,7 @@ struct Report {
   uint64_t plan = 0;            // the hash of the plan in its fence, if it has one
   bool serves = false;          // as a replica, so `members` is current
   bool is_rolled_back = false;  // All members of its cell have announced that they have written etcd's files.
+  Room room = {};               // of a replica
 
   // The others are set only before the cell runs.
   uint64_t nonce = 0;  // It is new whenever etcd may have changed the files.
