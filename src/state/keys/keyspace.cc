@@ -360,7 +360,8 @@ size_t Keyspace::sweep(size_t versions) {
       free_key(key);
     }
   }
-  return (wanted - versions) * cost::kUpdate + (bytes_before - bytes_) / 4;
+  const size_t per_version = (unwritten_ ? 3 : 1) * cost::kUpdate;  // A snapshot indexes the versions that it retains.
+  return (wanted - versions) * per_version + (bytes_before - bytes_) / 4;
 }
 
 void Keyspace::free_from(Version* version) {

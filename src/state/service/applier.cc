@@ -275,7 +275,9 @@ bool Applier::make_room(ServiceState& state, size_t at_least, Budget& budget) {
 }
 
 bool Applier::prepare(ServiceState& state, const KeysTxn& fact, Budget& budget) {
-  constexpr size_t kSweptVersions = 32;  // also where no replica ticks, as in a restore
+  // These few make progress where no replica ticks, as in a restore. More would slow down applying until the sweep
+  // ends, and a follower that is also writing a snapshot would then fall seconds behind.
+  constexpr size_t kSweptVersions = 2;
   if (!state.keyspace.is_applying() && !make_room(state, kSweptVersions, budget)) return false;
   if (!state.packer.keep_up(state.keyspace, budget)) return false;
   const auto decoded = keys::decode_fact(fact.encoded);

@@ -59,6 +59,21 @@ TEST(KeysInServiceTest, TheStateDoesNotGrowWhileCompactedKeysAreLeftToFree) {
   }
 }
 
+// Otherwise a follower for which freeing is slower than for the master falls behind after a large compaction.
+TEST(KeysInServiceTest, ASmallWriteFreesOnlyAFewCompactedVersions) {
+  Cell cell;
+  ask(cell, keys::AnnounceRequest{1, "http://a:1"});
+  const auto write = [&](int count) {
+    for (int n = 0; n < count; ++n) ask(cell, txn(put("key")));
+  };
+  write(1000);
+  ask(cell, keys::CompactRequest{cell.service.keyspace().revision()});
+  write(200);
+  EXPECT_TRUE(cell.service.keyspace().can_sweep());
+  write(400);
+  EXPECT_FALSE(cell.service.keyspace().can_sweep());
+}
+
 TEST(KeysInServiceTest, NoFlippedBitOfASnapshotGivesOtherKeys) {
   Cell cell;
   fill(cell);
