@@ -51,6 +51,7 @@ std::strong_ordering Range::Sorted::compare(const Version& a, const Version& b) 
 }
 
 bool Range::Order::operator()(const Version* a, const Version* b) const {
+  if (a == b) return false;  // Abseil checks this in debug builds, and it must not decompress the value.
   const std::strong_ordering order = sorted->compare(*a, *b);
   if (std::is_eq(order)) return a->key->name() < b->key->name();
   return std::is_lt(order) != (sorted->request.sort_order == SortOrder::descend);
