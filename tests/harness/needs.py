@@ -45,6 +45,7 @@ NEEDS = {
     "reference": "SWARM GATEWAY DATABASES",
     "services": "SWARM GATEWAY DATABASES",
     "limits": "userns",
+    "rollback_room": "userns ip",
     "readiness": "userns ip tc nft cc strace etcdctl",
     "swarm": "userns SWARM ip aria2c transmission-cli",
     "manners": f"{GATEWAY} zsh fish mandoc",

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <fmt/format.h>
 #include <utility>
+#include <vector>
 
 #include "base/log.h"
 #include "base/printing/printable.h"
@@ -13,6 +14,7 @@
 #include "os/read_file.h"
 #include "security/login/bcrypt.h"
 #include "services/etcd/core/json_fields.h"
+#include "services/etcd/core/room.h"
 #include "services/etcd/core/wal.h"
 #include "state/keys/planner/closure.h"
 
@@ -24,10 +26,14 @@ namespace fs = std::filesystem;
 constexpr Duration kLookInterval = Duration::millis(100);
 constexpr Duration kRetryAfter = Duration::seconds(5);
 constexpr std::string_view kRolledBack = "rolled back";  // It takes the place of the member's URLs.
-constexpr uint64_t kHistoryBytesMax = 256 << 20;
 constexpr size_t kQueuedBytesMax = 16 << 20;
 // The cell may hold elections, and serve, between the request and the seal.
 constexpr uint64_t kTermsAhead = 1 << 16, kEntriesAhead = 1 << 24;
+
+uint64_t free_bytes_in(const fs::path& directory) {
+  std::error_code unknown;  // The result is then the largest number.
+  return fs::space(directory, unknown).available;
+}
 
 }  // namespace
 
@@ -86,8 +92,8 @@ Rollback::Rollback(const env::World& world, env::Worker& worker, env::Network& p
       replica_(replica),
       directory_(directory),
       identity_{record.member, record.cluster},
-      quota_bytes_(quota_bytes),
       members_(std::move(members)),
+      room_{.quota_bytes = quota_bytes},
       progress_(record.is_rolled_back ? Progress::written : Progress::idle) {
   std::error_code ignored;  // Nobody waits for a request from before this start.
   fs::remove(directory_.replica() / kRollbackRequestFile, ignored);
@@ -107,16 +113,22 @@ void Rollback::tick() {
 
 // --- the request
 
+// It also measures the disks, so that a hung one cannot block the event loop.
 void Rollback::look_for_request() {
   if (std::exchange(is_looking_, true)) return;
   const auto number = std::make_shared<std::string>();
+  const auto room = std::make_shared<Room>(room_);
   worker_.submit(
-      [number, path = directory_.replica() / kRollbackRequestFile] {
+      [number, room, directory = directory_] {
+        room->free_bytes = free_bytes_in(directory.replica());
+        room->wal_free_bytes = free_bytes_in(directory.wal());
+        const fs::path path = directory.replica() / kRollbackRequestFile;
         const auto text = os::read_whole_file(path);
         if (std::error_code ignored; text && fs::remove(path, ignored)) *number = *text;
       },
-      alive_.guard([this, number] {
+      alive_.guard([this, number, room] {
         is_looking_ = false;
+        room_ = *room;
         if (number->empty()) return;
         request_ = *number;
         if (!seal()) ask_for_room();
@@ -135,20 +147,6 @@ std::optional<Rollback::Seal> Rollback::seal() const {
     (member.is_learner ? seal.snapshot.conf_state->learners : seal.snapshot.conf_state->voters).push_back(member.id);
   }
   return find(seal.members, identity_.member_id) != nullptr ? std::optional(seal) : std::nullopt;
-}
-
-// etcd stores the values uncompressed. Their plain size in memory is an upper bound for its file.
-uint64_t Rollback::current_bytes() const {
-  const keys::Sizes plain = replica_.state().keyspace().sizes(keys::Measure::plain);
-  return plain.total - plain.history;
-}
-
-// The history gets at most half of the smallest remaining quota, so that etcd has room for writes.
-uint64_t Rollback::history_bytes() const {
-  uint64_t quota = quota_bytes_;
-  for (const MemberRoom& one : rooms_) quota = std::min(quota, one.room.quota_bytes);
-  const uint64_t room = quota - std::min(quota, current_bytes());
-  return std::min({replica_.state().keyspace().sizes(keys::Measure::plain).history, kHistoryBytesMax, room / 2});
 }
 
 std::optional<std::string> Rollback::objection() const {
@@ -175,29 +173,12 @@ std::optional<std::string> Rollback::objection() const {
   return std::nullopt;
 }
 
-std::optional<std::string> Rollback::lack_of_room() const {
-  const uint64_t bytes = current_bytes() + history_bytes();
-  for (const auto& [member, call, room] : rooms_) {
-    if (current_bytes() > room.quota_bytes - room.quota_bytes / 20) {
-      return fmt::format(
-          "the keys take {} MiB uncompressed, which leaves etcd no room in its quota of {} MiB on the member {}: raise "
-          "--quota-backend-bytes there, or delete keys",
-          (current_bytes() >> 20) + 1, room.quota_bytes >> 20, member.title());
-    }
-    if (room.free_bytes < bytes) {
-      return fmt::format("etcd's database needs {} MiB, but the disk of the member {} has {} MiB free: add disk space",
-                         (bytes >> 20) + 1, member.title(), room.free_bytes >> 20);
-    }
-  }
-  return std::nullopt;
-}
-
 // The seal ends the service for good, so every member must be able to write etcd's files and to run etcd on them.
 void Rollback::ask_for_room() {
-  rooms_.clear();
+  inquiries_.clear();
   if (const auto why = objection()) return answer(kRefused, *why);
   for (const Member& member : members_()) {
-    MemberRoom* const asked = &rooms_.emplace_back(member);
+    Inquiry* const asked = &inquiries_.emplace_back(member);
     if (member.id == identity_.member_id) {
       asked->room = room();
       continue;
@@ -209,12 +190,12 @@ void Rollback::ask_for_room() {
   begin();
 }
 
-void Rollback::on_room(MemberRoom* asked, const Result<http::Response>& response) {
+void Rollback::on_room(Inquiry* asked, const Result<http::Response>& response) {
   const auto report = response ? decode_report(response->body) : std::nullopt;
-  if (!report || report->stage != Stage::cell) {
+  if (!report || report->stage != Stage::cell || report->member != asked->member.id) {
     answer(kRefused, fmt::format("the member {} has not reported its free disk space ({}): repeat the command",
                                  asked->member.title(), response ? "it runs no replica" : response.error().message));
-    return rooms_.clear();
+    return inquiries_.clear();
   }
   asked->room = report->room;
   asked->call.reset();
@@ -222,13 +203,16 @@ void Rollback::on_room(MemberRoom* asked, const Result<http::Response>& response
 }
 
 void Rollback::begin() {
-  if (seal() || std::ranges::any_of(rooms_, [](const MemberRoom& one) { return one.call != nullptr; })) return;
-  if (const auto why = objection().or_else([this] { return lack_of_room(); })) return answer(kRefused, *why);
-  const nlohmann::json json{
-      {"index", replica_.status().applied.value + kEntriesAhead},
-      {"term", replica_.state().last_zxid().epoch().value + kTermsAhead},
-      {"members", to_json(members_())},
-      {"historyFrom", replica_.state().keyspace().compaction_for(history_bytes(), keys::Measure::plain)}};
+  if (seal() || std::ranges::any_of(inquiries_, [](const Inquiry& one) { return one.call != nullptr; })) return;
+  if (const auto why = objection()) return answer(kRefused, *why);
+  std::vector<MemberRoom> rooms;
+  for (const Inquiry& one : inquiries_) rooms.push_back({one.member.title(), one.room});
+  const auto history_from = start_of_history(replica_.state().keyspace(), rooms);
+  if (!history_from) return answer(kRefused, history_from.error().message);
+  const nlohmann::json json{{"index", replica_.status().applied.value + kEntriesAhead},
+                            {"term", replica_.state().last_zxid().epoch().value + kTermsAhead},
+                            {"members", to_json(members_())},
+                            {"historyFrom", *history_from}};
   announce(keys::kClosureMember, std::string(keys::kClosedForRollback) + json_text(json));
 }
 

@@ -36,7 +36,7 @@ class Rollback {
 
   // All members have announced that they have written etcd's files.
   bool is_complete() const { return is_complete_; }
-  Room room() const { return {quota_bytes_, world_.files.free_bytes().value_or(UINT64_MAX)}; }
+  Room room() const { return room_; }
 
  private:
   // What all members must write alike.
@@ -45,7 +45,7 @@ class Rollback {
     Members members;
     int64_t history_from = 0;
   };
-  struct MemberRoom {
+  struct Inquiry {
     Member member;
     std::unique_ptr<http::Call> call = {};  // until the member has answered
     Room room = {};
@@ -56,12 +56,9 @@ class Rollback {
   void tick();
   void look_for_request();
   std::optional<Seal> seal() const;
-  uint64_t current_bytes() const;
-  uint64_t history_bytes() const;
   std::optional<std::string> objection() const;
-  std::optional<std::string> lack_of_room() const;
   void ask_for_room();
-  void on_room(MemberRoom* asked, const Result<http::Response>& response);
+  void on_room(Inquiry* asked, const Result<http::Response>& response);
   void begin();
   void announce(uint8_t member, std::string text);
   void answer(std::string_view outcome, const std::string& message);
@@ -77,12 +74,12 @@ class Rollback {
   replica::ReplicaPort& replica_;
   const Directory& directory_;
   const api::WalMetadata identity_;
-  const uint64_t quota_bytes_;
   const std::function<Members()> members_;
+  Room room_;
 
   std::string request_;  // the number of the latest
   std::string answered_;
-  std::list<MemberRoom> rooms_;  // for that request
+  std::list<Inquiry> inquiries_;  // for that request
   bool is_looking_ = false, is_announcing_ = false, is_complete_ = false;
   Progress progress_;
   Instant retry_at_{INT64_MIN};

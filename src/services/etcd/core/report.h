@@ -19,7 +19,8 @@ using Passwords = std::map<std::string, std::string>;
 // What limits the size of the database that a rollback writes on a member.
 struct Room {
   uint64_t quota_bytes = 0;
-  uint64_t free_bytes = 0;  // on its disk
+  uint64_t free_bytes = 0;  // on the disk of its database
+  uint64_t wal_free_bytes = 0;
 };
 
 struct Report {
