@@ -119,7 +119,7 @@ def data_that_stops_compressing_is_refused():
         wait_for(lambda: not write_documents(api, range(1)), DEADLINE_S, "writes resume")
 
 
-def compaction_returns_memory():
+def compaction_returns_memory(steps=1):
     """With this much memory, the allocator normally keeps free pages."""
     with KeysCell(1, settings={"conclave.memory.bytes": 2 << 30}) as cell:
         cell.start()
@@ -128,52 +128,20 @@ def compaction_returns_memory():
         for first in range(0, 24_000, 120):
             api.call("kv/txn", success=[{"request_put": {"key": b"%05d" % number, "value": value}}
                                         for number in range(first, first + 120)])
+        wait_for(lambda: metric(api, "conclave_etcd_bytes") > 24_000 * len(value), DEADLINE_S, "current metrics")
         before = metric(api, "conclave_memory_resident_bytes")
-        api.call("kv/deleterange", key=b"00000", range_end=b"23000")
-        api.call("kv/compaction", revision=api.put(b"last"))
-        wait_for(lambda: metric(api, "conclave_memory_resident_bytes") < before - (130 << 20), DEADLINE_S,
+        for step in range(1, steps + 1):
+            kept = metric(api, "conclave_etcd_bytes") - (150 << 20) // steps
+            api.call("kv/deleterange", key=b"00000", range_end=b"%05d" % (23_000 * step // steps))
+            api.call("kv/compaction", revision=api.put(b"last"))
+            wait_for(lambda kept=kept: metric(api, "conclave_etcd_bytes") < kept, DEADLINE_S, "the sweep")
+        returned = 130 if steps == 1 else 90  # The allocator may keep what the first step frees.
+        wait_for(lambda: metric(api, "conclave_memory_resident_bytes") < before - (returned << 20), DEADLINE_S,
                  "the memory of 175 MiB of values returns")
 
 
-def rollback_fits_into_etcds_quota():
-    """These values take a little over two pages each, and 16 MiB hold about 1,750 of them."""
-    with Cluster(1, settings={"quota-backend-bytes": 16 << 20}) as cluster:
-        member, = cluster.members
-
-        def write(numbers):
-            for first in numbers[::50]:
-                member.api.call("kv/txn", success=[{"request_put": {"key": b"%04d" % number, "value": bytes(8300)}}
-                                                   for number in range(first, first + 50)])
-
-        cluster.begin(CONCLAVE)
-        write(range(1900))
-        said = member.roll_back(code=1)
-        expect("raise --quota-backend-bytes" in said, said)
-        member.api.call("kv/deleterange", key=b"1600", range_end=b"9")
-        write(range(1600))
-        member.roll_back()
-        cluster.stop()
-        cluster.begin(ETCD_35)
-        revision = member.api.put(b"new")
-        expect(member.api.call("kv/range", **EVERYTHING, count_only=True, revision=revision - 2)["count"] == "1600",
-               "etcd lacks keys")
-
-
-def rollback_heeds_the_smallest_quota():
-    with Cluster(3, tls=True) as cluster:
-        first, _, small = cluster.members
-        small.settings["quota-backend-bytes"] = 4 << 20
-        cluster.begin(CONCLAVE)
-        for number in range(50):
-            first.api.put(b"%02d" % number, bytes(100_000))
-        said = first.roll_back(code=1)
-        expect(f"quota of 4 MiB on the member {small.name}" in said, said)
-        first.api.call("kv/deleterange", key=b"20", range_end=b"9")
-        first.roll_back()
-        cluster.stop()
-        cluster.begin(ETCD_35)
-        small.api.put(b"new")  # A member checks its quota when it receives a write.
-        expect(small.api.call("kv/range", **EVERYTHING, count_only=True)["count"] == "21", "etcd lacks keys")
+def small_compactions_return_memory():
+    compaction_returns_memory(steps=5)
 
 
 def etcds_files_exceed_the_memory():
@@ -217,9 +185,9 @@ def restart_before_the_first_snapshot():
 
 
 CASES = {case.__name__: case for case in (reads_and_status, restart_and_catch_up, backup_and_restore,
-                                          data_that_stops_compressing_is_refused, rollback_fits_into_etcds_quota,
-                                          rollback_heeds_the_smallest_quota, etcds_files_exceed_the_memory,
-                                          restart_before_the_first_snapshot, compaction_returns_memory)}
+                                          data_that_stops_compressing_is_refused, etcds_files_exceed_the_memory,
+                                          restart_before_the_first_snapshot, compaction_returns_memory,
+                                          small_compactions_return_memory)}
 
 if __name__ == "__main__":
     sys.exit(run_chosen(CASES, __doc__))

@@ -1,5 +1,6 @@
 #include "server/memory/part.h"
 
+#include <algorithm>
 #include <fmt/format.h>
 #include <utility>
 
@@ -63,7 +64,9 @@ void MemoryPart::begin() {
 bool MemoryPart::has_much_to_free() const {
   constexpr uint64_t kBytesMin = 48 << 20;  // more than the values that normally wait for compression
   const keys::Keyspace& keyspace = replica_.replica().state().keyspace();
-  return keyspace.memory_bytes() > keyspace.settled_bytes() + kBytesMin;
+  // Several small compactions can also free much.
+  const uint64_t before = std::max(keyspace.memory_bytes(), keyspace.can_sweep() ? keyspace_bytes_peak_ : 0);
+  return before > keyspace.settled_bytes() + kBytesMin;
 }
 
 // A sweep can end before the next look().
@@ -78,6 +81,7 @@ void MemoryPart::look() {
   constexpr Duration kEvery = Duration::millis(100);
   timer_ = world_.loop().schedule(kEvery, [this] { look(); });
   if (looks_++ % 5 == 0) follow_resize();
+  keyspace_bytes_peak_ = std::max(keyspace_bytes_peak_, replica_.replica().state().keyspace().settled_bytes());
   govern();
   const uint64_t limit = limit_->tree_bytes_max();
   if (limit == 0) return;

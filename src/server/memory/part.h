@@ -60,6 +60,7 @@ class MemoryPart final : public Part, private replica::ReplicaObserver {
   Governor::Decision decision_;
   uint64_t looks_ = 0;
   uint64_t defragmentations_ = 0;
+  uint64_t keyspace_bytes_peak_ = 0;
   Instant quiet_until_{0};  // about fragmentation
   bool is_observing_ = false;
   bool is_releasing_ = false;
