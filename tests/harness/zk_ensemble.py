@@ -29,7 +29,7 @@ def release(jars=JARS):
 
 
 def need_sound_leader() -> None:
-    """Skips the case with the one release that `conclave migrate check` refuses."""
+    """Skips the case with the one release whose leader can lose transactions."""
     if release() == (3, 9, 3):
         raise Skipped("ZooKeeper 3.9.3 leaves out transactions when it leads (ZOOKEEPER-4925)")
 

@@ -42,7 +42,6 @@ from harness.zk_ensemble import release
 from harness.zk_wire import protocol
 from harness.zk_wire.connection import Connection
 
-CHECK_CODE = int(release() == (3, 9, 3))  # `migrate check` asks for an update of that release
 OURS = 4  # the observer
 PLACE = 1  # of the voter: with equal histories the others go before it
 USERS = """
@@ -57,7 +56,7 @@ def observer() -> str:
         ensemble.start()
         ensemble.wait_serving()
         expect(ensemble.mode(OURS) == "observer", f"it is {ensemble.mode(OURS)}")
-        said = conclave("migrate", "check", ensemble.hosts(1, 2, 3), code=CHECK_CODE)
+        said = conclave("migrate", "check", ensemble.hosts(1, 2, 3))
         expect(said.count(" {}.{}.{}  ".format(*release())) == 3, f"`migrate check` does not name the releases: {said}")
         here, there = connect(ensemble.hosts(OURS)), connect(ensemble.hosts(1))
         fill(here)
@@ -380,7 +379,7 @@ def same_release() -> str:
         ensemble.start()
         ensemble.wait_serving()
         before = answers()
-        advice = conclave("migrate", "check", "--json", ensemble.hosts(), code=CHECK_CODE)
+        advice = conclave("migrate", "check", "--json", ensemble.hosts())
         expect(("clients.zookeeper_release" in advice) == (release() >= (3, 8, 2)), advice)
         for number in (1, 3):
             change_kind(ensemble, number, ours=True)

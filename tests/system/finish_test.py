@@ -83,6 +83,8 @@ def server_by_server():
         change(ensemble, writer, ensemble.followers(), ours=True)
         said = ensemble.finish(code=1)
         expect("runs ZooKeeper" in said, f"it does not name the ZooKeeper server: {said}")
+        said = conclave("migrate", "check", ensemble.hosts())
+        expect("ready to migrate" in said, said)
         change(ensemble, writer, [number for number in ensemble.replicas if number not in ensemble.conclave], ours=True)
 
         holders = [Holder(ensemble, number) for number in ensemble.replicas]
@@ -94,6 +96,8 @@ def server_by_server():
             holder.check_connection()
         expect(holders[0].client.last_zxid > zxid, "the zxids went back")
         expect("already the replicas" in ensemble.finish(), "the command cannot be repeated")
+        said = conclave("migrate", "check", ensemble.hosts())
+        expect("All servers run Conclave" in said and "ready to migrate" not in said, said)
         writer.wait()
         expect_data(ensemble, before)
         ensemble.expect_equal_replicas()

@@ -1,5 +1,6 @@
 #include "admin/migrate/check.h"
 
+#include <algorithm>
 #include <array>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -35,9 +36,10 @@ std::string advice_text(const migrate::Advice& advice) {
     text += fmt::format("\n{}\n", title);
     for (const std::string& item : *items) text += wrapped("- " + item, kScreenWidth) + "\n";
   }
-  if (advice.first.empty())
-    text += "\nThe ensemble is ready to migrate: replace one server at a time, the leader last.\n";
-  return text;
+  if (!advice.first.empty()) return text;
+  if (std::ranges::all_of(advice.servers, &migrate::ServerFacts::is_conclave))
+    return text + "\nAll servers run Conclave. If they are not a cell yet, run conclave migrate finish.\n";
+  return text + "\nThe ensemble is ready to migrate: replace one server at a time, the leader last.\n";
 }
 
 std::string advice_json(const migrate::Advice& advice) {
