@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 4.4)
-project(conclave VERSION 0.3.0 LANGUAGES CXX)
+project(conclave VERSION 0.4.0 LANGUAGES CXX)
 
 include(cmake/compiler.cmake)
 set(CMAKE_CXX_SCAN_FOR_MODULES OFF)  # No source uses modules, and the scan would preprocess each one twice.

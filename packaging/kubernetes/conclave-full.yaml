@@ -181,7 +181,7 @@ spec:
                 topologyKey: kubernetes.io/hostname
       containers:
         - name: conclave
-          image: "localhost/conclave:0.3.0"
+          image: "localhost/conclave:0.4.0"
           imagePullPolicy: IfNotPresent
           securityContext:
             allowPrivilegeEscalation: false
@@ -284,7 +284,7 @@ spec:
       restartPolicy: Never
       containers:
         - name: bind
-          image: "localhost/conclave:0.3.0"
+          image: "localhost/conclave:0.4.0"
           imagePullPolicy: IfNotPresent
           securityContext:
             allowPrivilegeEscalation: false
@@ -329,7 +329,7 @@ spec:
           restartPolicy: Never
           containers:
             - name: backup
-              image: "localhost/conclave:0.3.0"
+              image: "localhost/conclave:0.4.0"
               imagePullPolicy: IfNotPresent
               securityContext:
                 allowPrivilegeEscalation: false

@@ -180,7 +180,7 @@ spec:
                 topologyKey: kubernetes.io/hostname
       containers:
         - name: conclave
-          image: "localhost/conclave:0.3.0"
+          image: "localhost/conclave:0.4.0"
           imagePullPolicy: IfNotPresent
           securityContext:
             allowPrivilegeEscalation: false
@@ -276,7 +276,7 @@ spec:
       restartPolicy: Never
       containers:
         - name: bind
-          image: "localhost/conclave:0.3.0"
+          image: "localhost/conclave:0.4.0"
           imagePullPolicy: IfNotPresent
           securityContext:
             allowPrivilegeEscalation: false
@@ -321,7 +321,7 @@ spec:
           restartPolicy: Never
           containers:
             - name: backup
-              image: "localhost/conclave:0.3.0"
+              image: "localhost/conclave:0.4.0"
               imagePullPolicy: IfNotPresent
               securityContext:
                 allowPrivilegeEscalation: false

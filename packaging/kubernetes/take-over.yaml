@@ -5,7 +5,7 @@ spec:
     spec:
       containers:
         - name: zookeeper
-          image: localhost/conclave:0.3.0
+          image: localhost/conclave:0.4.0
           command: [conclave, pod, take-over]
           args: null
           startupProbe: null

@@ -34,7 +34,7 @@ from harness.steady_writer import SteadyWriter, connected
 from peer_images import CONCLAVE, ZOOKEEPER, archive_of
 from terminal import IDLE, WORK, Terminal
 
-IMAGE = "localhost/conclave:0.3.0"
+IMAGE = "localhost/conclave:0.4.0"
 PAGE = "operate/containers.md"
 taken: set[int] = set()  # lines of the page at which blocks begin
 
