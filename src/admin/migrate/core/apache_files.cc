@@ -220,7 +220,9 @@ class StateReader {
   // A tree from a fuzzy snapshot is that of its server again from the zxid on at which its digest was taken.
   void compare(const std::optional<TreeDigest>& digest) {
     if (!compared_from_ || state_.last_zxid < compared_from_->zxid) return;
-    // A change of an ACL leaves no zxid, so a difference at the first comparison counts only if it persists.
+    // The snapshot may contain a part of the next transaction, and a deletion or a change of an ACL may leave no zxid.
+    // A difference at the first comparison therefore counts only if the digest of that transaction confirms it.
+    if (std::exchange(is_unconfirmed_, false) && !digest) state_.strayed = {};
     if (state_.strayed != Zxid() && state_.strayed != compared_from_->zxid) return;
     const bool at_snapshot = state_.last_zxid == compared_from_->zxid;
     const std::optional<TreeDigest> expected = digest || !at_snapshot ? digest : compared_from_->digest;
@@ -229,6 +231,7 @@ class StateReader {
       state_.strayed = {};
     } else if (state_.strayed == Zxid()) {
       state_.strayed = state_.last_zxid;
+      is_unconfirmed_ = at_snapshot;
     }
   }
 
@@ -252,6 +255,7 @@ class StateReader {
   std::vector<Zxid> log_names_;         // by zxid
   ApacheState state_;
   std::optional<SnapshotDigest> compared_from_;
+  bool is_unconfirmed_ = false;  // only the first comparison has shown a difference
 };
 
 }  // namespace

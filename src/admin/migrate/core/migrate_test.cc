@@ -110,6 +110,39 @@ TEST_F(MigrateTest, SnapshotThatIsAheadOfItsDigestHasNotStrayed) {
   }
 }
 
+// A deletion leaves no zxid in a parent that was written before it, and a leader need not record digests.
+TEST_F(MigrateTest, SnapshotThatIsAheadByADeletionHasStrayedOnlyIfALaterDigestDiffers) {
+  ApacheTree tree;
+  for (const BytesView path : {"", "/gone"}) ASSERT_TRUE(tree.add({.path = path, .data = "", .stat = {}}));
+  Bytes snapshot;
+  SnapshotWriter writer(SnapshotForm::file, &snapshot);
+  writer.begin({}, {});
+  writer.add({.path = "", .data = "", .stat = {}});
+  writer.finish({.digest = SnapshotDigest{.zxid = Zxid(kOne, 1), .digest = {.sum = *tree.digest()}}});
+  put(snapshot_name(Zxid(kOne, 1)), snapshot);
+
+  const auto strayed_after = [&](const std::vector<std::optional<TreeDigest>>& digests) {
+    Bytes log;
+    append_log_header(&log);
+    for (uint32_t counter = 2; const auto& digest : digests) {
+      Transaction deletion;
+      deletion.header.zxid = Zxid(kOne, counter++);
+      deletion.header.type = OpCode::delete_node;
+      deletion.body = Delete{.path = "/gone"};
+      deletion.digest = digest;
+      Bytes bytes;
+      encode(deletion, &bytes);
+      append_log_record(bytes, &log);
+    }
+    put(log_name(Zxid(kOne, 2)), log);
+    return read().value().strayed;
+  };
+  EXPECT_EQ(strayed_after({std::nullopt, std::nullopt}), Zxid());
+  EXPECT_EQ(strayed_after({}), Zxid(kOne, 1)) << "the log lacks the deletion";
+  EXPECT_EQ(strayed_after({TreeDigest{.sum = 1}, std::nullopt}), Zxid(kOne, 1));
+  EXPECT_EQ(strayed_after({std::nullopt, TreeDigest{.sum = 1}}), Zxid(kOne, 3));
+}
+
 TEST_F(MigrateTest, ServerThatStrayedIsNoticed) {
   put("snapshot.0", recording("f01-snapshot.0"));
   const Bytes log = recording("f03-log.100000001");
