@@ -49,6 +49,13 @@ std::optional<uint64_t> ClusterCalls::quota_bytes() const {
 }
 
 void ClusterCalls::status(const CallPtr& call) const {
+  cell_.run_soon(0, [this, call] {
+    if (call->is_open()) answer_status(call);
+  });
+}
+
+void ClusterCalls::answer_status(const CallPtr& call) const {
+  cell_.context().executor.jobs().charge(60 * cost::kUpdate);
   const replica::Status replica = cell_.context().replica.status();
   const auto bytes = static_cast<int64_t>(database_bytes());
   uint64_t leader = replica.master.value;

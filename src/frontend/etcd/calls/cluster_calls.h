@@ -37,6 +37,7 @@ class ClusterCalls {
   std::optional<uint64_t> quota_bytes() const;
 
  private:
+  void answer_status(const CallPtr& call) const;
   void wait_for_master(const CallPtr& call, ReplicaId target, Instant started);
 
   Cell& cell_;

@@ -73,6 +73,8 @@ class Cell {
   // `then` runs when this replica has all that was acknowledged anywhere before now, unless the call has ended by then,
   // or is ended for the lack of that. Those of one turn of the loop share a barrier.
   void after_sync(CallPtr call, size_t request_bytes, Task then);
+  // Runs the task now, or in a later turn if many are due at once. They keep their order.
+  void run_soon(size_t request_bytes, Task task);
 
   // Returns the caller of a call that continues. If it has been logged in, a new password does not affect it.
   keys::Caller lasting_caller(const Call& call) const;
@@ -116,8 +118,6 @@ class Cell {
   void release(size_t bytes);
   void submit(Bytes request, Done done);
   void submit_searches();
-  // Runs the task now, or in a later turn if many are due at once. They keep their order.
-  void run_soon(size_t request_bytes, Task task);
   env::Progress run_due(Budget& budget);
   void sync_gathered();
 
