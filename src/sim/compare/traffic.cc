@@ -6,6 +6,7 @@
 #include "base/assert.h"
 #include "env/channel.h"
 #include "wire/peer/engine_message.h"
+#include "wire/peer/sign_messages.h"
 #include "wire/peer/snapshot_messages.h"
 
 namespace conclave::sim::compare {
@@ -59,7 +60,9 @@ TrafficMeter::Name TrafficMeter::name_of(ReplicaId from, ReplicaId to, BytesView
   const auto type = static_cast<uint8_t>(frame[1]);
   if (type == wire::peer::SnapshotRange::kType) return {.kind = "SnapshotRange", .background = false};
   if (type == wire::peer::SnapshotBusy::kType) return {.kind = "SnapshotBusy", .background = false};
-  if (*channel == env::Channel::signs && type > kNames.size()) return {.kind = "TouchesHeard", .background = true};
+  if (type == wire::peer::TouchesPartlyHeard::kType) return {.kind = "TouchesPartlyHeard", .background = true};
+  if (type == wire::peer::Renewals::kType) return {.kind = "Renewals", .background = true};
+  if (type == wire::peer::Renewed::kType) return {.kind = "Renewed", .background = true};
   return {.kind = std::string(kNames.at(type - 1u)), .background = *channel == env::Channel::signs};
 }
 
