@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "state/keys/keyspace.h"
+#include "state/keys/samples.h"
 
 namespace conclave::keys {
 namespace {
@@ -56,12 +57,10 @@ uint64_t Keyspace::settled_bytes() const {
 
 // One part of the history may compress far better than another, so this weighs samples from all of it.
 uint64_t Keyspace::position_after_share(double share) const {
-  constexpr uint64_t kSamplesMax = 2048;
-  const uint64_t length = history_length(), count = std::min(length, kSamplesMax);
+  const uint64_t length = history_length();
+  const auto positions = sample_positions(first_kept_, length);
   std::vector<double> sums{0};
-  for (uint64_t sample = 0; sample < count; ++sample) {
-    // The varying offset keeps a periodic workload from being sampled in one phase.
-    const uint64_t position = first_kept_ + (sample * length + sample * 1237 % count * length / count) / count;
+  for (const uint64_t position : positions) {
     const Version* const replaced = change(position).previous;
     const uint64_t plain = totals_at(position + 1).bytes - totals_at(position).bytes;
     const uint64_t saved = replaced == nullptr ? 0 : version_bytes(*replaced) - keys::memory_bytes(*replaced);
@@ -71,7 +70,7 @@ uint64_t Keyspace::position_after_share(double share) const {
   const auto after = std::ranges::lower_bound(sums.begin() + 1, sums.end() - 1, wanted);
   const double samples = static_cast<double>(after - sums.begin()) - (*after - wanted) / (*after - *(after - 1));
   const auto changes =
-      static_cast<uint64_t>(std::ceil(samples * static_cast<double>(length) / static_cast<double>(count)));
+      static_cast<uint64_t>(std::ceil(samples * static_cast<double>(length) / static_cast<double>(positions.size())));
   return first_kept_ + std::clamp<uint64_t>(changes, 1, length);
 }
 

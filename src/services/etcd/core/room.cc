@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <fmt/format.h>
 
+#include "state/keys/samples.h"
+
 namespace conclave::takeover {
 namespace {
 
@@ -12,16 +14,11 @@ constexpr uint64_t kSpareDiskBytes = 160 << 20;
 
 // etcd's database repeats a key's name in every version, while the keyspace stores it once. Samples estimate the sum.
 uint64_t name_bytes_from(const keys::Keyspace& keyspace, int64_t revision) {
-  constexpr uint64_t kSamplesMax = 2048;
   const uint64_t first = keyspace.first_change_of(revision), length = keyspace.end_of_revisions() - first;
-  const uint64_t count = std::min(length, kSamplesMax);
+  const auto positions = keys::sample_positions(first, length);
   uint64_t sum = 0;
-  for (uint64_t sample = 0; sample < count; ++sample) {
-    // The varying offset keeps a periodic workload from being sampled in one phase.
-    const uint64_t position = first + (sample * length + sample * 1237 % count * length / count) / count;
-    sum += keyspace.change(position).key->name().size();
-  }
-  return count == 0 ? 0 : sum * length / count;
+  for (const uint64_t position : positions) sum += keyspace.change(position).key->name().size();
+  return positions.empty() ? 0 : sum * length / positions.size();
 }
 
 int64_t start_within(const keys::Keyspace& keyspace, uint64_t file_bytes_max) {
