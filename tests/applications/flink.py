@@ -21,6 +21,9 @@ class Flink(Application):
                  "Flink's older ZooKeeper client says this after a read timeout, and resumes its session.", "hang"),
         Expected("RejectedExecutionException.*SourceCoordinator",
                  "The JobManager suspends its job when its connection breaks, even in the middle of a checkpoint."),
+        Expected("Registration at ResourceManager failed.*RecipientUnreachableException",
+                 "The TaskManager has reconnected first, and registers just when the JobManager's own read timeout "
+                 "stops the ResourceManager.", "hang"),
     ]
 
     @staticmethod
