@@ -212,7 +212,8 @@ class MigrationOfKubernetes(Migration, Kubernetes):
     expected = [
         *Kubernetes.expected,
         Expected(NO_HEADERS, "While etcd stops, it can answer a call without gRPC's headers.", "etcd-restart move"),
-        Expected("code = Unavailable desc = (error reading from server|transport is closing)|etcdserver: request timed",
+        Expected("code = Unavailable desc = (error reading from server|transport is closing)"
+                 "|etcdserver: (request timed|server stopped)",
                  "The client does not repeat a write that was in flight when the members stopped.", STEPS),
         Expected("watch chan error: etcdserver: no leader", "The last member outlives the others for a while.", STEPS),
     ]
