@@ -247,7 +247,9 @@ class Migration(Application):
         self.keep_working()
         service.stop_all()
         service.join_options.clear()
-        for number in sorted(service.members, key=master.__ne__):
+        for index, number in enumerate(sorted(service.members, key=master.__ne__)):
+            if index > len(service.members) // 2:
+                self.until(lambda: service.role(master), "a majority of ZooKeeper serves")
             service.run_on(number, "rollback")
             service.start(number)
         service.master()

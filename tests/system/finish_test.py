@@ -339,6 +339,32 @@ def missing_fence():
         expect(len(epochs) == 1, f"a server would refuse its leader: {epochs}")
 
 
+def late_server_is_ahead():
+    """The last server to return has a write that the others lack, because it was never acknowledged."""
+    with MixedEnsemble(conclave=(1, 2, 3)) as ensemble:
+        ensemble.begin_without_zookeeper()
+        ensemble.finish()
+        ensemble.stop()
+        majority = [ensemble.replicas[number].data_dir for number in (1, 2)]
+        for directory in majority:
+            shutil.copytree(directory, f"{directory}.before")
+        ensemble.begin()
+        conclave("shell", ensemble.hosts(3), "create", "/unacknowledged", "x")
+        ensemble.stop()
+        for directory in majority:
+            shutil.rmtree(directory)
+            shutil.move(f"{directory}.before", directory)
+
+        for number in ensemble.replicas:
+            expect("majority" in ensemble.roll_back(number), "the command does not say in which order to start")
+        ensemble.start(1, 2)
+        ensemble.wait_serving(1, 2)
+        ensemble.start(3)
+        ensemble.wait_serving()
+        same_at_all(ensemble)
+        expect("/unacknowledged" not in data_of(ensemble), "the late server has changed the data")
+
+
 def lost_disk():
     """A replica that has lost its files must not become a founder again, or start an ensemble."""
     with MixedEnsemble(conclave=(1, 2, 3)) as ensemble:
@@ -360,7 +386,8 @@ def lost_disk():
 
 
 CASES = {case.__name__: case for case in (server_by_server, one_restart, tls_and_sasl, standalone, refusals,
-                                          check_reads_the_data, acl_schemes, missing_fence, lost_disk)}
+                                          check_reads_the_data, acl_schemes, missing_fence, late_server_is_ahead,
+                                          lost_disk)}
 
 if __name__ == "__main__":
     sys.exit(run_chosen(CASES, __doc__))

@@ -176,7 +176,10 @@ Result<> roll_back(const server::Configuration& configuration) {
   std::error_code error;
   if (fs::remove_all(staging, error); error) return fail(ErrorKind::io, staging.string() + ": " + error.message());
   if (auto synced = sync(replica.data_directory); !synced) return synced;
-  print_note("Server {} is rolled back: start ZooKeeper. All sessions will expire.\n", replica.id);
+  print_note(
+      "Server {} is rolled back. Start ZooKeeper on just a majority of the voters, and on the other servers when it "
+      "serves. All sessions will expire.\n",
+      replica.id);
   print_json_result(JsonObject().number("server", replica.id).text("directory", replica.data_directory));
   return {};
 }

@@ -63,7 +63,9 @@ def migrate(page: Page, machines: list[Machine]) -> None:
     type_on(switch, *machines)
     type_on(finish, one)
     add_node("restarted")
-    type_on(roll_back, *machines)
+    type_on(roll_back, *machines[:2])
+    wait_for_mode(one, "leader", "follower")
+    type_on(roll_back, *machines[2:])
     wait_for_all()
     add_node("rolled-back")
 
