@@ -1,7 +1,7 @@
 # ./dev build: configure when needed, then ninja.
 
 PRESETS=(release debug asan tsan clang coverage arm64 training archive)
-SECONDS_A_UNIT=21  # of one core, on average, to compile one of what `./dev run` needs
+SECONDS_A_UNIT=32  # of one core, on average, to compile one of what `./dev run` needs
 
 # configure PRESET [FOLDER] [OPTIONS]: only when the build folder is new, the presets changed, or the libraries of an
 # optional part were missing; ninja notices every other change itself.
