@@ -17,6 +17,9 @@ else()
   add_compile_options(-fprofile-partial-training -fprofile-correction -Wno-missing-profile -flto=auto)
   # g++ generates the code when it links, and then sees the same false positives that cmake/toolchain.cmake turns off.
   add_link_options(-flto=auto -Wno-stringop-overflow -Wno-stringop-overread -Wno-array-bounds)
+  add_link_options(-Wno-free-nonheap-object)  # a false positive in the destructor of a temporary vector
+  # The linker would list the optimizer's temporary files as dependencies, so every build would link again.
+  set(CMAKE_LINK_DEPENDS_USE_LINKER OFF)
   add_link_options(-Werror=odr)  # two types with one name, which only a link-time optimizer can see
   if(CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
     # Where the profile shows copies of about 1 KiB, g++ would inline them as `rep movs`, which is slower than glibc's code.
