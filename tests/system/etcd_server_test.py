@@ -16,7 +16,7 @@ import ssl
 import subprocess
 import sys
 
-from harness.cases import expect, run_chosen
+from harness.cases import Skipped, expect, run_chosen
 from harness.cell import HOST, conclave_binary, wait_for
 from harness.debian_packages import etcd_program
 from harness.etcd_members import (CONCLAVE, CONCLAVE_AS_ETCD, DEADLINE_S, ETCD_34, ETCD_35, FLAGS, VARIABLES, YAML,
@@ -405,11 +405,25 @@ def separate_directories():
         expect(snap.is_symlink(), "the rollback has replaced the link")
 
 
+def root_on_another_users_directory():
+    if os.geteuid() != 0:
+        raise Skipped("it needs root")
+    with Cluster(1) as cluster:
+        member, = cluster.members
+        cluster.begin(CONCLAVE)
+        expect("running as root" not in member.log(), "the member warns about root's own directory")
+        cluster.stop()
+        os.chown(member.data_dir, 1234, 1234)
+        cluster.begin(CONCLAVE)
+        expect("running as root" in member.log(), "the member does not warn that the owner loses access")
+
+
 CASES = {**{f"from {etcd}, {kind}": functools.partial(move_and_return, etcd, secure)
             for etcd in (ETCD_34, ETCD_35) for kind, secure in (("plain", False), ("with TLS and logins", True))},
          **{case.__name__: case
             for case in (new_cluster, lost_security_settings, commands_without_options, restored_snapshots,
-                         recovery_without_quorum, misplaced_restores, separate_directories)}}
+                         recovery_without_quorum, misplaced_restores, separate_directories,
+                         root_on_another_users_directory)}}
 
 if __name__ == "__main__":
     sys.exit(run_chosen(CASES, __doc__))

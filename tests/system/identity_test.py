@@ -5,13 +5,14 @@
 
 Prints the cases and `N passed, M failed`.
 """
+import os
 import shutil
 import subprocess
 import sys
 
 from kazoo.client import KazooClient
 
-from harness.cases import expect, run_chosen
+from harness.cases import Skipped, expect, run_chosen
 from harness.cell import HOST, Cell, conclave_binary, free_ports, wait_for
 from harness.released import unpack
 from harness.timing import hang_guard
@@ -164,6 +165,19 @@ def upgrade_and_roll_back():
         expect(len(set(seen)) == 1, f"the identity changes: {seen}")
 
 
+def root_on_another_users_directory():
+    if os.geteuid() != 0:
+        raise Skipped("it needs root")
+    with Cell(replicas=1) as cell:
+        cell.begin()
+        expect("running as root" not in cell.logs(), "the server warns about root's own directory")
+        cell.stop()
+        os.chown(cell.replicas[1].data_dir, 1234, 1234)
+        cell.begin()
+        expect("running as root" in cell.logs(), "the server does not warn that the owner loses access")
+
+
 if __name__ == "__main__":
     sys.exit(run_chosen({case.__name__: case for case in (former_cell, leftover_cell_of_one, older_copy,
-                                                          upgrade_and_roll_back)}, __doc__))
+                                                          upgrade_and_roll_back, root_on_another_users_directory)},
+                        __doc__))

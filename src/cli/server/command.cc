@@ -115,6 +115,7 @@ int run(const ServerArguments& arguments) {
   for (const settings::Problem& problem : problems.sorted()) {
     log::warning("config", problem.reason, {{"file", problem.where.file}, {"line", problem.where.line}});
   }
+  server::warn_if_root_writes_for_another(configuration.replica.data_directory);
   return static_cast<int>(server::run_server(configuration, process));
 }
 

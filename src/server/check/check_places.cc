@@ -17,6 +17,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/log.h"
 #include "os/fd.h"
 #include "os/network/socket.h"
 #include "server/options.h"
@@ -50,6 +51,7 @@ class Check {
       switch (place.kind) {
         case Place::Kind::directory:
           directory(place.setting, place.path);
+          lock_file(place.setting, place.path);
           break;
         case Place::Kind::existing_directory:
           if (std::error_code ignored; std::filesystem::is_directory(place.path, ignored)) {
@@ -97,6 +99,12 @@ class Check {
     while (!fs::exists(there, error) && there.has_relative_path()) there = there.parent_path();
     if (!fs::is_directory(there, error)) return wrong(setting, fmt::format("{} is not a directory", there.string()));
     if (!may(there, W_OK | X_OK)) forbidden(setting, there);
+  }
+
+  // An earlier start as another user leaves it behind, even if that start failed.
+  void lock_file(std::string_view setting, const std::string& directory) {
+    const fs::path path = fs::path(directory) / "LOCK";
+    if (may(path, F_OK) && !may(path, R_OK | W_OK)) forbidden(setting, path);
   }
 
   void file_to_write(std::string_view setting, const std::string& path) {
@@ -161,6 +169,19 @@ std::string become_owner(const std::string& directory) {
   const bool done = ::initgroups(owner->pw_name, owner->pw_gid) == 0 && ::setegid(owner->pw_gid) == 0 &&
                     ::seteuid(owner->pw_uid) == 0;
   return done ? name : std::string();
+}
+
+bool is_root_for_another(const std::string& directory) {
+  struct stat status{};
+  return ::geteuid() == 0 && ::stat(directory.c_str(), &status) == 0 && status.st_uid != 0;
+}
+
+void warn_if_root_writes_for_another(const std::string& directory) {
+  if (!is_root_for_another(directory)) return;
+  log::warning("server",
+               "running as root: the owner of the data directory will not be able to read new files. Run the server as "
+               "that user",
+               {{"directory", directory}});
 }
 
 }  // namespace conclave::server

@@ -15,6 +15,7 @@
 #include "os/network/socket.h"
 #include "os/world.h"
 #include "process/systemd.h"
+#include "server/check/check_places.h"
 #include "server/login/part.h"
 #include "server/options.h"
 #include "server/process/service_manager.h"
@@ -32,15 +33,6 @@
 namespace conclave::cli {
 namespace {
 
-// ZooKeeper has to read these files again on the way back.
-void warn_if_root_writes_for_another(const std::string& directory) {
-  if (!is_root_for_another(directory)) return;
-  log::warning("server",
-               "running as root: the owner of the data directory will not be able to read new files. Run the server as "
-               "that user",
-               {{"directory", directory}});
-}
-
 // After the switch to a cell, it keeps what the inherited connections use: their certificates and users.
 class EnsembleServer {
  public:
@@ -57,7 +49,6 @@ class EnsembleServer {
   Result<> start() {
     const env::World env = world_.env();
     if (configuration_.self().voter) {
-      warn_if_root_writes_for_another(configuration_.replica.data_directory);
       if (auto locked = env.files.lock(); !locked) return locked;
       disk_ =
           std::make_unique<ensemble::ApacheDisk>(env.journal_worker, env.snapshot_worker, env.files, env.journal_files);
@@ -196,6 +187,7 @@ server::ServerExit run_join(JoinConfiguration configuration, process::Process& p
     manager.status("cannot start: " + error.message);
     return server::ServerExit::cannot_start;
   };
+  server::warn_if_root_writes_for_another(c.replica.data_directory);
   const auto fence = fence_of_replica(c);
   if (!fence) return cannot_start(fence.error());
   const bool is_replica = fence->has_value();

@@ -7,8 +7,6 @@
 #include <fmt/ranges.h>
 #include <map>
 #include <ranges>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #include "admin/migrate/core/make_state.h"
 #include "admin/migrate/core/needed_settings.h"
@@ -49,7 +47,7 @@ void check_machine(const server::Configuration& c, const std::string& file, cons
                            "move it away");
   }
   if (const std::string cause = server::interrupted_rollback(c.replica); !cause.empty()) problems->error(where, cause);
-  if (is_root_for_another(c.replica.data_directory)) {
+  if (server::is_root_for_another(c.replica.data_directory)) {
     problems->error(where,
                     "the server runs as root, so the owner of dataDir could not read the cell's files: run it as "
                     "that user");
@@ -99,11 +97,6 @@ void check_release(const server::Configuration& c, const settings::SourceLine& w
 }
 
 }  // namespace
-
-bool is_root_for_another(const std::string& directory) {
-  struct stat status{};
-  return ::geteuid() == 0 && ::stat(directory.c_str(), &status) == 0 && status.st_uid != 0;
-}
 
 void check_as_replica(const std::string& file, const state::Service& tree, const wire::apache::QuorumConfig& servers,
                       ensemble::Readiness* readiness) {

@@ -9,9 +9,6 @@
 
 namespace conclave::cli {
 
-// Returns whether this process runs as root, although the directory belongs to another user.
-bool is_root_for_another(const std::string& directory);
-
 // For MemberSettings::check_as_replica. It reads `file` again, because the cell will do so too.
 void check_as_replica(const std::string& file, const state::Service& tree, const wire::apache::QuorumConfig& servers,
                       ensemble::Readiness* readiness);

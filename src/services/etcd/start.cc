@@ -13,6 +13,7 @@
 #include "cli/command/output.h"
 #include "consensus/factory/factory.h"
 #include "frontend/etcd/core/members.h"
+#include "server/check/check_places.h"
 #include "server/inheritance.h"
 #include "server/memory/part.h"
 #include "server/options.h"
@@ -79,6 +80,7 @@ class Start {
       if (const size_t at = line.find(kLevel); at != std::string::npos) line.erase(at, kLevel.size());
       log::warning("config", line);
     }
+    server::warn_if_root_writes_for_another(settings_.data_dir);
     if (started) started = begin(process);
     if (started && !record_) return ServerExit::stopped;
     if (started && !configure(/*is_first=*/false)) return ServerExit::configuration;
