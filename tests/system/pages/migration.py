@@ -4,7 +4,9 @@ from harness.manual.machines import Machine, at_once
 from harness.manual.page import Page, steps
 from harness.zk_ensemble import release
 
-ZOOKEEPER = """[Service]
+ZOOKEEPER = """[Unit]
+SourcePath=/etc/init.d/zookeeper
+[Service]
 User=zookeeper
 ExecStart=/usr/bin/java -Xmx96m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -cp /usr/share/java/zookeeper.jar \
 org.apache.zookeeper.server.quorum.QuorumPeerMain /etc/zookeeper/conf/zoo.cfg
@@ -28,6 +30,14 @@ def wait_for_mode(one: Machine, *modes: str) -> None:
     """Until the server that listens on this machine says so."""
     words = "|".join(modes)
     one.type(f"until {SRVR} | grep -qE 'Mode: ({words})'; do sleep 0.2; done")
+
+
+def start_as_root_by_mistake(one: Machine) -> None:
+    """ZooKeeper has the ports, so the start fails. The check must notice the lock file that it leaves."""
+    join = "conclave migrate join --zoo-cfg /etc/zookeeper/conf/zoo.cfg"
+    expect(one.type(f"! {join} 2>&1"), "running as root")
+    expect(one.type(f"! {join} --check 2>&1"), "zookeeper has no permission to write to /var/lib/zookeeper/LOCK")
+    one.type("chown zookeeper /var/lib/zookeeper/LOCK")
 
 
 def migrate(page: Page, machines: list[Machine]) -> None:
@@ -59,6 +69,7 @@ def migrate(page: Page, machines: list[Machine]) -> None:
     wait_for_all()
     add_node("before")
 
+    start_as_root_by_mistake(one)
     type_on(check_files, *machines)
     type_on(switch, *machines)
     type_on(finish, one)

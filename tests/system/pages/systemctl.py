@@ -104,7 +104,8 @@ def main() -> None:
     if verb in ("enable", "disable") and "--now" not in rest:
         return
     for name in names:
-        settings(name)
+        if "SourcePath" in settings(name) and verb in ("enable", "disable"):
+            continue  # Debian 12's systemd ignores --now for a unit that it has generated from an init script.
         if verb in ("stop", "restart", "disable"):
             stop(name)
         if verb in ("start", "restart", "enable"):
