@@ -1,4 +1,4 @@
-# ./dev release: the archive that runs on any Linux with glibc, in build/dist (docs/start/building.md).
+# ./dev release: the archive that runs on any Linux with glibc, in build/dist (docs/internals/design/building.md).
 
 # Profile-guided optimization: an instrumented server runs under load, and its profile is used for the second build. The
 # profile is kept until a source changes.
