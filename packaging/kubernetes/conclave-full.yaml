@@ -261,7 +261,7 @@ spec:
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: "conclave-bind-717df4"
+  name: "conclave-bind-ff8cc0"
   namespace: "conclave"
   labels:
     app.kubernetes.io/name: conclave
