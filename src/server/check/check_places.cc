@@ -101,7 +101,7 @@ class Check {
     if (!may(there, W_OK | X_OK)) forbidden(setting, there);
   }
 
-  // An earlier start as another user leaves it behind, even if that start failed.
+  // A start as another user leaves a lock file with that user's permissions, even if the start fails.
   void lock_file(std::string_view setting, const std::string& directory) {
     const fs::path path = fs::path(directory) / "LOCK";
     if (may(path, F_OK) && !may(path, R_OK | W_OK)) forbidden(setting, path);

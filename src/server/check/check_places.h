@@ -21,7 +21,7 @@ std::string become_owner(const std::string& directory);
 // Returns whether this process runs as root, although the directory belongs to another user.
 bool is_root_for_another(const std::string& directory);
 
-// That user's service, or ZooKeeper or etcd after a rollback, could not start on the files that root creates.
+// Logs a warning if is_root_for_another(directory). The owner's service cannot open the files that root creates.
 void warn_if_root_writes_for_another(const std::string& directory);
 
 }  // namespace conclave::server
